@@ -167,9 +167,12 @@ function preferCommandLine(command: Command): void {
     command.setOptionValueWithSource('user', { ...user, password: null }, 'env');
 }
 
-export async function connect(options: ConnectionOptions): Promise<Client> {
+export async function connect(
+  options: ConnectionOptions,
+  more: Pick<ClientOptions, 'allowStandby'> = {},
+): Promise<Client> {
   const { createClient } = await import('../client/client.ts');
-  return createClient(await clientOptions(options));
+  return createClient({ ...(await clientOptions(options)), ...more });
 }
 
 export async function clientOptions(options: ConnectionOptions): Promise<ClientOptions> {
@@ -183,6 +186,7 @@ export async function clientOptions(options: ConnectionOptions): Promise<ClientO
     ...(await credentials(options)),
     fetch,
     onRetry: announceRetries(timeoutMs),
+    onStandbyRead: announceStandby(),
   };
 }
 
@@ -244,6 +248,17 @@ function announceRetries(timeoutMs: number): (error: Error) => void {
     if (isAnnounced || performance.now() - startMs < 1_000 || !process.stderr.isTTY) return;
     isAnnounced = true;
     process.stderr.write(`quorate: ${error.message}; retrying for up to ${timeoutMs / 1000} s\n`);
+  };
+}
+
+function announceStandby(): (endpoint: string) => void {
+  let isAnnounced = false;
+  return (endpoint) => {
+    if (!isAnnounced)
+      printWarning(
+        `reading from ${endpoint}, which belongs to a standby or a former primary: the data may be outdated`,
+      );
+    isAnnounced = true;
   };
 }
 

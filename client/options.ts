@@ -26,7 +26,7 @@ const secret: Kind = {
 export type ClientOptions = {
   /**
    * The client URLs of members, as `http://HOST:PORT`. Any member accepts any call, and the client fails over to the
-   * next.
+   * next. If the list also has the members of a standby, the client uses whichever cluster is the primary.
    */
   readonly endpoints: readonly string[];
   /**
@@ -58,6 +58,13 @@ export type ClientOptions = {
   readonly attemptTimeoutMs?: number | undefined;
   /** @internal `attemptTimeoutMs` is a program's default and not its user's choice, so it does not end a transfer. */
   readonly isAttemptTimeoutDefault?: boolean | undefined;
+  /**
+   * Lets a standby or a fenced cluster serve linearizable reads and watches, whose data may then be outdated without a
+   * bound. By default, only the primary serves them.
+   */
+  readonly allowStandby?: boolean | undefined;
+  /** @internal Lets another cluster serve reads if no primary responds. Called with its endpoint for each such read. */
+  readonly onStandbyRead?: ((endpoint: string) => void) | undefined;
   /** How long this client's lock calls tolerate failing requests. See `LockOptions`. Default: no limit. */
   readonly lockOutageTimeoutMs?: number | undefined;
   /**
@@ -78,6 +85,8 @@ export const clientOptions: Kinds<ClientOptions> = {
   timeoutExcludesTransfers: flag,
   attemptTimeoutMs: duration,
   isAttemptTimeoutDefault: flag,
+  allowStandby: flag,
+  onStandbyRead: callback,
   lockOutageTimeoutMs: duration,
   fetch: callback,
   onRetry: callback,

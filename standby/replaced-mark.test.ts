@@ -35,7 +35,7 @@ function successorIn(state: 'Following' | 'Promoted'): ClusterAdmin {
 
 async function startFenced(t: TestContext) {
   const etcd = await startTestEtcd(t);
-  const client = createClient({ endpoints: [etcd.url] });
+  const client = createClient({ endpoints: [etcd.url], allowStandby: true });
   const { id: lease } = await client.grantLease(600);
   const { revision } = await client.put('k', 'old');
   const cluster = await clusterIdOf(client);
@@ -100,7 +100,7 @@ test('an open watch of a client that knows both clusters resumes on the successo
   const successor = await startTestEtcd(t);
   const theirs = createClient({ endpoints: [successor.url] });
   await theirs.put('k', 'old');
-  const watch = createClient({ endpoints: [etcd.url, successor.url] }).watch({ key: 'k' });
+  const watch = createClient({ endpoints: [etcd.url, successor.url], allowStandby: true }).watch({ key: 'k' });
   await watch.start();
   await mark();
   await theirs.put('k', 'new');
@@ -150,17 +150,15 @@ for (const promotion of [
     await admin.changeReplication({ kind: 'Synced', epoch: 1, revision: 1, age_ms: 0 });
     await admin.changeReplication(promotion);
     const putAfterLostResponse = () => {
-      const stop = new AbortController();
       let attempts = 0;
       const lossy: typeof fetch = async (target, init) => {
         attempts += 1;
-        if (attempts === 3) stop.abort(new Error('the retry was refused'));
-        if (attempts !== 2) throw new TypeError('fetch failed', { cause: { code: 'ECONNRESET' } });
+        if (attempts === 1) throw new TypeError('fetch failed', { cause: { code: 'ECONNRESET' } });
         return fetch(target, init);
       };
-      return createClient({ endpoints: [url], fetch: lossy }).put('k', 'v', { signal: stop.signal });
+      return createClient({ endpoints: [url], fetch: lossy }).put('k', 'v');
     };
-    await assert.rejects(putAfterLostResponse(), /the retry was refused/);
+    await assert.rejects(putAfterLostResponse(), { code: 'outcome_unknown', status: 409 });
     assert.equal(await admin.count(), 0);
     const { now } = Date;
     t.mock.method(Date, 'now', () => now() + 60_000);

@@ -39,10 +39,9 @@ async function setUp(t: TestContext) {
   here.member.position = () => ({ ...position(), clusterId: STANDBY });
   const cluster = here.member.cluster;
   here.member.cluster = async (options) => ({ ...(await cluster(options)), clusterId: STANDBY });
-  const [theirs, ours] = [there, here].map(({ url }) => createClient({ endpoints: [url], token: 'secret' })) as [
-    Client,
-    Client,
-  ];
+  const [theirs, ours] = [there, here].map(({ url }) =>
+    createClient({ endpoints: [url], token: 'secret', allowStandby: true }),
+  ) as [Client, Client];
   const source = grpcSource({
     endpoints: [there.url],
     admin: theirs,

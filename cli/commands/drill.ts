@@ -57,7 +57,8 @@ async function run(options: Options): Promise<void> {
   const { drill } = await import('../drill/drill.ts');
   const interrupted = interruption();
   const report = await drill({
-    clientOptions: await clientOptions(options),
+    // A standby's outdated value would count as a violation.
+    clientOptions: { ...(await clientOptions(options)), onStandbyRead: undefined },
     writers: options.writers,
     forMs: options.for ?? null,
     interrupted,

@@ -92,7 +92,7 @@ async function run(endpoints: readonly string[] | undefined, options: FollowOpti
   if (options.finishSwitchover && (options.switchover || options.failover || options.allowRecopy))
     throw new UserError('--finish-switchover excludes --switchover, --failover and --allow-recopy', 2);
   const context: Run = {
-    standby: await connect(options),
+    standby: await connect(options, { allowStandby: true }),
     options,
     progress: new Progress(),
     onMessage: (text) => printMessage(options, text),

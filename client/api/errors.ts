@@ -48,6 +48,7 @@ export type ApiErrorCode =
   | 'not_parked'
   | 'follower'
   | 'replaced'
+  | 'retry_unsafe'
   | 'revision_mismatch'
   | 'limit_reached'
   | 'not_a_counter'

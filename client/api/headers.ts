@@ -4,6 +4,12 @@
 export const RETRY_AGE_HEADER = 'x-quorate-retry-age-ms';
 
 /**
+ * A parameter of `Accept`, by which a read accepts only the primary's response. Members that check it respond with
+ * `Vary: Accept`. Those of 0.13.0 ignore it, whereas they would reject a query parameter.
+ */
+export const PRIMARY_PARAMETER = 'role=primary';
+
+/**
  * The headers of responses with raw bodies. `GET /v1/log` returns `clusterId`, and `GET /v1/kv/KEY` returns the others.
  * `revision` is the store's revision, not the key's.
  */

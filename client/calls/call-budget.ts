@@ -10,6 +10,7 @@
  * does not: progress restarts the attempt timeout, and the time of a transfer is added to the call timeout.
  */
 import type { Instant } from '../instant.ts';
+import { findStanding, type PrimarySearch, type Standing } from './primary.ts';
 import { delayBeforeRetryMs, type Failure, isVerdict } from './retry.ts';
 
 /** The default and the maximum of a client's timeout. A single call may set a longer one. */
@@ -57,6 +58,7 @@ export type Call = RequestTimeouts & {
   readonly isWrite: boolean;
   readonly isRepeatable: boolean;
   readonly hasIdempotencyKey: boolean;
+  readonly primarySearch?: PrimarySearch | undefined;
 };
 
 export type AttemptLimits = {
@@ -120,9 +122,10 @@ export class CallBudget {
   #inDoubtSince: Instant | null = null;
   #failureCount = 0;
   #unseenUploadCount = 0;
-  /** How many attempts in a row have reached a replaced cluster. */
-  #replacedCount = 0;
-  #hasMetReplaced = false;
+  /** The standing that the last attempt has met, and how many attempts in a row have met it. */
+  #standing: Standing | null = null;
+  #standingCount = 0;
+  #hasMetOtherCluster = false;
 
   constructor(client: TimeoutOptions, call: Call, startedAtMs: number) {
     this.timeouts = resolveTimeouts(client, call);
@@ -139,9 +142,9 @@ export class CallBudget {
     return this.#hasResponse;
   }
 
-  /** Whether an attempt has reached a replaced cluster, so that later ones may reach its successor. */
-  get hasMetReplaced(): boolean {
-    return this.#hasMetReplaced;
+  /** Whether an attempt has reached a cluster that is not the primary, so that later ones may reach the primary. */
+  get hasMetOtherCluster(): boolean {
+    return this.#hasMetOtherCluster;
   }
 
   /** Whether a failed attempt may have applied the write. */
@@ -160,7 +163,7 @@ export class CallBudget {
   resetAttempts(): void {
     this.#failureCount = 0;
     this.#unseenUploadCount = 0;
-    this.#replacedCount = 0;
+    this.#standingCount = 0;
   }
 
   /** Call this just before sending, because the process may have been suspended during any wait. */
@@ -194,9 +197,11 @@ export class CallBudget {
     if (isVerdict(error)) this.#inDoubtSince = null;
     else if (certainty === 'Unknown') this.recordDoubt(report.startedAt);
 
-    this.#replacedCount = error.code === 'replaced' ? this.#replacedCount + 1 : 0;
-    this.#hasMetReplaced ||= error.code === 'replaced';
-    const isFinal = error.code === 'replaced' ? !this.#maySeekSuccessor() : certainty === 'Final';
+    const standing = findStanding(error);
+    this.#standingCount = standing === this.#standing ? this.#standingCount + 1 : 1;
+    this.#standing = standing;
+    this.#hasMetOtherCluster ||= standing !== null;
+    const isFinal = standing === null ? certainty === 'Final' : !this.#maySeekPrimary();
     if (isFinal || (certainty === 'Unknown' && !isRepeatable)) return { kind: 'NotRetryable' };
     const delayMs = delayBeforeRetryMs(failure, this.#failureCount, endpointCount, random);
     const areAllSilent = !this.#hasResponse && this.#failureCount >= endpointCount;
@@ -205,10 +210,11 @@ export class CallBudget {
     return usedMs + delayMs < allowedMs ? { kind: 'Retry', delayMs } : { kind: 'OutOfTime' };
   }
 
-  /** Stored responses are not replicated, so the successor could apply a write a second time. */
-  #maySeekSuccessor(): boolean {
-    const { endpointCount, hasIdempotencyKey } = this.#call;
-    return this.#replacedCount < endpointCount && !(hasIdempotencyKey && this.isInDoubt);
+  /** A fence, or a mix of standings, means that a switchover may be about to end. */
+  #maySeekPrimary(): boolean {
+    const { endpointCount, primarySearch = 'UntilAllRefuse' } = this.#call;
+    if (primarySearch !== 'UntilAllRefuse') return primarySearch === 'UntilTimeout';
+    return this.#standing === 'Fenced' || this.#standingCount < endpointCount;
   }
 
   /** Only the window also reads the wall clock: the members' time passes while this machine is suspended. */

@@ -35,19 +35,6 @@ test('a read leaves a replaced cluster for the next endpoint, and fails once all
   assert.equal(await createClient({ endpoints: [old.url, successor.url, alsoOld.url] }).count(), 3);
 });
 
-test('a write leaves a replaced cluster only if no earlier attempt may have been applied', async () => {
-  await using old = await FakeMember.start(failure(409, 'replaced'));
-  await using slow = await FakeMember.start(failure(504, 'timeout'));
-  await using successor = await FakeMember.start(json(200, { revision: 7, ttl_seconds: 5 }));
-  const endpoints = [slow.url, old.url, successor.url];
-  await assert.rejects(createClient({ endpoints }).put('k', 'v'), { code: 'outcome_unknown' });
-  assert.equal(successor.asked.length, 0);
-  assert.equal((await createClient({ endpoints: endpoints.slice(1) }).put('k', 'v')).revision, 7);
-  // Repeating a renewal is harmless.
-  await createClient({ endpoints }).keepAlive('7');
-  assert.equal(successor.asked.length, 2);
-});
-
 test('a user logs in again at the successor, which does not accept the tokens of a replaced cluster', async () => {
   const refuse = (status: number, code: string) => Response.json({ error: { code, message: code } }, { status });
   const fetch: typeof globalThis.fetch = async (url, init) => {
@@ -133,7 +120,7 @@ test('only an error raised after the idempotency check resolves the outcome of a
     const put = createClient({ endpoints: ['http://a', 'http://b'], fetch }).put('a', '1');
     return put.then(String, (error: QuorateError) => error.code);
   };
-  for (const code of ['too_large', 'invalid_request', 'not_found', 'follower', 'corrupt', 'of_a_later_release'])
+  for (const code of ['too_large', 'invalid_request', 'not_found', 'retry_unsafe', 'corrupt', 'of_a_later_release'])
     assert.equal(await codeAfterLoss(code), 'outcome_unknown', code);
   for (const code of ['precondition_failed', 'lease_not_found']) assert.equal(await codeAfterLoss(code), code);
 });

@@ -11,7 +11,9 @@ import type { Credentials, RunningCall } from './credentials.ts';
 import { FailureSummary } from './failure-summary.ts';
 import { IDEMPOTENCY_HEADER, type Request } from './http-request.ts';
 import { acceptResult } from './member-result.ts';
+import { isNotPrimary } from './primary.ts';
 import { type FailureListener, isProxyError, tooLateToRetry, unknownAfter } from './retry.ts';
+import { type StandbyOptions, StandbyReads } from './standby-reads.ts';
 import { type Read, Transport, type TransportOptions } from './transport.ts';
 
 export type CallOptions = {
@@ -32,12 +34,12 @@ export type InternalCallOptions = CallOptions & {
   readonly [IS_ESTABLISHED]?: boolean;
 };
 
-export type CallerOptions = TransportOptions & {
-  readonly endpoints: readonly string[];
-  /** The source of tokens. Null if the client sends no token, or a fixed one in `headers`. */
-  readonly credentials: Credentials | null;
-  readonly onRetry: (error: QuorateError) => void;
-};
+export type CallerOptions = TransportOptions &
+  StandbyOptions & {
+    /** The source of tokens. Null if the client sends no token, or a fixed one in `headers`. */
+    readonly credentials: Credentials | null;
+    readonly onRetry: (error: QuorateError) => void;
+  };
 
 /** A member's successful response. `json` is its parsed body, unless the request expects a raw one. */
 type Result = {
@@ -51,6 +53,7 @@ export class Caller {
   readonly endpoints: readonly string[];
   readonly #options: CallerOptions;
   readonly #transport: Transport;
+  readonly #standbyReads: StandbyReads;
   /**
    * The index of the endpoint that new calls try first. This is the last endpoint that responded. If that member is
    * stopping, it is the next endpoint.
@@ -61,6 +64,7 @@ export class Caller {
     this.endpoints = options.endpoints;
     this.#options = options;
     this.#transport = new Transport(options);
+    this.#standbyReads = new StandbyReads(options);
   }
 
   get hasConnected(): boolean {
@@ -110,6 +114,7 @@ export class Caller {
     } catch (error) {
       // The work repeats this call. No attempt has reported the error if it came from a login or the only attempt.
       if (isEstablished && isProxyError(error)) this.#options.onRetry(error as QuorateError);
+      if (request.needsPrimary === true) this.#standbyReads.addAdvice(error);
       throw budget.isInDoubt && signal?.aborted !== true ? unknownAfter(error) : error;
     }
   }
@@ -120,6 +125,7 @@ export class Caller {
     const failures = new FailureSummary(budget, tokenWaitMs);
     const foreignEndpoints = new Set<number>();
     let request = given;
+    let hasFallenBack = false;
     budget.resetAttempts();
     for (let at = this.#preferred; ;) {
       signal?.throwIfAborted();
@@ -130,7 +136,7 @@ export class Caller {
       const timer = new AttemptTimer(limits);
       const result = await this.#transport.attempt(
         endpoint,
-        withRetryAge(request, budget.retryAgeMs(now)),
+        this.#standbyReads.prepare(withRetryAge(request, budget.retryAgeMs(now)), endpoint),
         signal,
         timer,
         read,
@@ -143,13 +149,22 @@ export class Caller {
       }
       if (result.isLeaving) this.#preferred = (at + 1) % this.endpoints.length;
       else if ('value' in result) this.#preferred = at;
+      const mayReadStandby =
+        request.needsPrimary === true &&
+        this.#standbyReads.noteResult(endpoint, 'value' in result ? null : result.error, failures.errorsByEndpoint);
       if ('value' in result) return result.value;
+      if (mayReadStandby && !hasFallenBack) {
+        hasFallenBack = true;
+        budget.resetAttempts();
+        at = this.endpoints.findIndex((one) => this.#standbyReads.isAccepted(one));
+        continue;
+      }
 
       const certainty = isEstablished && isProxyError(result.error) ? 'Unknown' : result.certainty;
       // The member may be hung. Start the next call at another member, so that it does not fail in the same way.
       if (certainty === 'Unknown') this.leave(endpoint);
-      // A login must also skip a replaced cluster, whose tokens the successor rejects.
-      if (result.error.code === 'replaced') this.#preferred = (at + 1) % this.endpoints.length;
+      // A login must also skip this cluster, whose tokens the primary rejects.
+      if (isNotPrimary(result.error)) this.#preferred = (at + 1) % this.endpoints.length;
       if (result.error instanceof ForeignResponseError && request.expects === 'Bytes') foreignEndpoints.add(at);
       // A login page does not go away, so a download does not wait for the timeout.
       if (foreignEndpoints.size === this.endpoints.length) throw result.error;
@@ -166,10 +181,19 @@ export class Caller {
 }
 
 function describeCall(request: Request, { timeoutMs }: CallOptions, endpointCount: number): Call {
-  const { workTimeoutMs, attemptTimeoutMs, isRepeatable } = request;
+  const { workTimeoutMs, attemptTimeoutMs, isRepeatable, primarySearch } = request;
   const isWrite = request.method !== 'GET' && request.isReadOnly !== true;
   const hasIdempotencyKey = request.headers?.[IDEMPOTENCY_HEADER] !== undefined;
-  return { timeoutMs, workTimeoutMs, attemptTimeoutMs, endpointCount, isWrite, isRepeatable, hasIdempotencyKey };
+  return {
+    timeoutMs,
+    workTimeoutMs,
+    attemptTimeoutMs,
+    endpointCount,
+    isWrite,
+    isRepeatable,
+    hasIdempotencyKey,
+    primarySearch,
+  };
 }
 
 /** Such a retry goes singly, because a proxy may have changed the path of the first attempt. */

@@ -24,6 +24,8 @@ export function createCaller(options: ClientOptions): Caller {
     timeouts: { timeoutMs, attemptTimeoutMs, timeoutExcludesTransfers, isAttemptTimeoutDefault },
     fetch: options.fetch ?? globalThis.fetch.bind(globalThis),
     onRetry: options.onRetry ?? (() => undefined),
+    allowStandby: options.allowStandby,
+    onStandbyRead: options.onStandbyRead,
   };
   if ((user === undefined) !== (password === undefined) || (user !== undefined && token !== undefined))
     throw new QuorateError('invalid_request', 'specify either both user and password, or a token');

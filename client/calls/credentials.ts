@@ -51,8 +51,8 @@ export class Credentials {
       } catch (error) {
         if (!(error instanceof QuorateError)) throw error;
         const hasNewTokens = this.#login !== null || shown !== rejected;
-        // A replaced cluster and its successor each need their own login.
-        const mayLogIn = retries < (running.budget.hasMetReplaced ? 2 : 1);
+        // The primary and the other cluster each need their own login.
+        const mayLogIn = retries < (running.budget.hasMetOtherCluster ? 2 : 1);
         const mayRetry = mayLogIn ? isTokenRefused(error) : error.code === 'auth_outdated' && hasNewTokens;
         if (!mayRetry) throw error;
         rejected = shown;

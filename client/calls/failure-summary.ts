@@ -13,18 +13,25 @@ export class FailureSummary {
     this.#tokenWaitMs = tokenWaitMs;
   }
 
+  /** The last error of each endpoint that has failed. */
+  get errorsByEndpoint(): ReadonlyMap<string, QuorateError> {
+    return this.#errorsByEndpoint;
+  }
+
   add(endpoint: string, error: QuorateError, { timeoutMs }: AttemptLimits): void {
     // An attempt that the deadline cut short has a less informative error, so keep the previous one.
     const wasShortened = timeoutMs < this.#budget.timeouts.attempt.durationMs;
     if (!wasShortened || !this.#errorsByEndpoint.has(endpoint)) this.#errorsByEndpoint.set(endpoint, error);
   }
 
-  explain(last: QuorateError): QuorateError {
+  explain(given: QuorateError): QuorateError {
     const errors = [...this.#errorsByEndpoint.values()];
     const replaced = errors.find(({ code }) => code === 'replaced');
     // `replaced` ends a watch, which must outlast an outage of a successor that responds.
     if (replaced !== undefined)
       return errors.find(({ code }) => code !== 'replaced' && code !== 'unreachable') ?? replaced;
+    // A standby's refusal would hide the outage of its source.
+    const last = given.code === 'follower' ? (errors.findLast(({ code }) => code !== 'follower') ?? given) : given;
     if (last.code !== 'unreachable') return last;
     const reasons = errors.map(({ message }) => message);
     const { hasResponse, timeouts } = this.#budget;

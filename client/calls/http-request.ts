@@ -2,6 +2,7 @@
 import type { Kinds } from '../arguments.ts';
 import type { RequestTimeouts } from './call-budget.ts';
 import type { Expected } from './member-result.ts';
+import type { PrimarySearch } from './primary.ts';
 
 export const IDEMPOTENCY_HEADER = 'idempotency-key';
 
@@ -19,6 +20,10 @@ export type Request = RequestTimeouts & {
    * outcome.
    */
   readonly isReadOnly?: boolean;
+  /** Whether the request is a linearizable read or a watch, which a standby would serve from outdated data. */
+  readonly needsPrimary?: boolean;
+  /** How long the call tries other endpoints after a refusal of a cluster that is not the primary. */
+  readonly primarySearch?: PrimarySearch | undefined;
   /** Whether the member may wait for a leader and a quorum. If so, the request includes a timeout for that wait. */
   readonly mayWait?: boolean;
   /** Whether the request may share a batch with concurrent ones. It must be repeatable. */

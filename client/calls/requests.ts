@@ -10,7 +10,7 @@ export function read<T>(
   path: string,
   query: URLSearchParams,
   options: GetOptions,
-  more: Pick<Request, 'takes' | 'expects'> = {},
+  more: Pick<Request, 'takes' | 'expects' | 'needsPrimary'> = {},
 ): Promise<T> {
   setReadOptions(query, options);
   return caller.json({ ...readRequest(path, query), ...more }, options);
@@ -35,8 +35,10 @@ function isSameInBatch(key: string, path: string): boolean {
   return /^[!-~]{1,255}$/.test(key) && /^[\w./-]+$/.test(path);
 }
 
+/** @param query must already have the read's options */
 export function readRequest(path: string, query: URLSearchParams): Request {
-  return { method: 'GET', path, query, isRepeatable: true, mayWait: true, takes: getOptions };
+  const needsPrimary = query.get('consistency') !== 'serializable';
+  return { method: 'GET', path, query, isRepeatable: true, mayWait: true, needsPrimary, takes: getOptions };
 }
 
 export function setReadOptions(query: URLSearchParams, options: GetOptions): void {

@@ -8,7 +8,7 @@ import { isError } from './is-error.ts';
  * What a failure implies about the request:
  * - `Refused`: the request had no effect, so any request can be retried.
  * - `Unknown`: the request may have been applied, so only a repeatable request can be retried.
- * - `Final`: retrying would not help.
+ * - `Final`: retrying would not help, unless another endpoint belongs to the primary (see primary.ts).
  */
 export type Certainty = 'Refused' | 'Unknown' | 'Final';
 
@@ -75,10 +75,11 @@ export function isTransientError(error: QuorateError): boolean {
  *
  * A proxy responds with 404 or 5xx while it has no route to a member, as during a restart. So does a wrong endpoint,
  * which waiting would hide. Only established work has ruled that out: a watch that has connected once, a lease that was
- * granted, or a lock call that has joined its queue.
+ * granted, or a lock call that has joined its queue. The same holds for a standby, which may be about to be promoted.
  */
 export function isOutage(error: unknown, isEstablished: boolean): boolean {
-  return isProxyError(error) ? isEstablished : error instanceof QuorateError && isTransientError(error);
+  if (!(error instanceof QuorateError)) return false;
+  return isProxyError(error) || error.code === 'follower' ? isEstablished : isTransientError(error);
 }
 
 /** API gateways use a member's error body, with codes such as `GatewayTimeout`. A newer member may add codes of this form. */

@@ -1,15 +1,19 @@
 /** Sends one request to one endpoint, and classifies its failure. It never retries. */
 import { BATCH_PATH } from '../api/batch.ts';
+import type { ApiStatus } from '../api/status.ts';
 import { type ApiUploads, UPLOAD_HEADER } from '../api/uploads.ts';
 import { toBytes } from '../bytes.ts';
 import { errorFromResponse, ForeignResponseError, QuorateError } from '../errors.ts';
+import { waitFor } from '../wait.ts';
 import { AttemptTimer } from './attempt-timer.ts';
 import type { Unbatched } from './batch.ts';
 import { Batcher } from './batcher.ts';
 import { type CacheOption, detectCacheOption } from './caching.ts';
 import { planProbe, type TimeoutOptions } from './call-budget.ts';
 import { type Body, encodeBody, encodeHeaders, encodeTarget, type Request } from './http-request.ts';
+import { discardBody } from './response-body.ts';
 import { type Failure, failureOfException, failureOfResponse } from './retry.ts';
+import { hasIgnoredRole, RoleProbe } from './role-probe.ts';
 import { LARGE_BODY_BYTES, Uplink, type UploadTimer } from './uplink.ts';
 
 export type TransportOptions = {
@@ -29,6 +33,7 @@ type Attempt<T> = ({ readonly value: T } | Failure) & { readonly isLeaving: bool
 /** The timeout of a liveness probe, and how long its result is reused. */
 const ALIVE_MS = 3_000;
 const UPLOAD_POLL_MS = 5_000;
+const ROLE_PROBE_MS = 5_000;
 /** A member that refuses a larger body closes the connection, often before the client has read the refusal. */
 const DRAINED_BODY_BYTES = 8 << 20;
 
@@ -38,6 +43,8 @@ export class Transport {
   readonly #options: TransportOptions;
   readonly #uplinks = new Map<string, Uplink>();
   readonly #batchers = new Map<string, Batcher>();
+  /** Only for the endpoints whose last read has ignored `needsPrimary`. */
+  readonly #roleProbes = new Map<string, RoleProbe>();
   /** Detected on first use, because the detection can make the runtime load its `fetch`. */
   #cacheOption: CacheOption | undefined;
   /** The time and result of each endpoint's last liveness probe. */
@@ -59,7 +66,7 @@ export class Transport {
     return isAlive;
   }
 
-  /** Only a batchable request can yield `Unbatched`. */
+  /** Only a request that is batchable or needs the primary can yield `Unbatched`. */
   async attempt<T>(
     endpoint: string,
     request: Request,
@@ -72,6 +79,9 @@ export class Transport {
     const batcher = request.isBatchable === true ? this.#batcherOf(endpoint) : null;
     if (batcher !== null) batcher.activeCount++;
     try {
+      const roleProbe = request.needsPrimary === true ? this.#roleProbes.get(endpoint) : undefined;
+      const refusal = roleProbe && (await this.#checkRole(roleProbe, endpoint, request, timer));
+      if (refusal) return { ...refusal, isLeaving: false };
       const target = encodeTarget(request, timer.limits.memberTimeoutMs);
       const sentBody = encodeBody(request);
       const joined = batcher?.join(request, target, sentBody, timer);
@@ -93,6 +103,14 @@ export class Transport {
       }
       if (typeof response === 'string') return response;
       this.hasConnected = true;
+      if (request.needsPrimary === true && response.status < 500) {
+        if (!hasIgnoredRole(response)) this.#roleProbes.delete(endpoint);
+        else if (roleProbe === undefined) {
+          if (!this.#roleProbes.has(endpoint)) this.#roleProbes.set(endpoint, new RoleProbe(endpoint));
+          discardBody(response);
+          return 'NotRun';
+        }
+      }
       // A stopping member sends this header while it still serves, so that clients can switch members without errors.
       const isLeaving = response.headers.get('connection') === 'close';
       if (response.ok) return { value: await read(response, endpoint, () => timer.noteData()), isLeaving };
@@ -110,6 +128,23 @@ export class Transport {
       if (batcher !== null) batcher.activeCount--;
       signal?.removeEventListener('abort', abort);
     }
+  }
+
+  #checkRole(probe: RoleProbe, endpoint: string, { headers }: Request, timer: AttemptTimer): Promise<Failure | null> {
+    const authorization = headers?.['authorization'];
+    const request: Request = {
+      method: 'GET',
+      path: '/v1/status',
+      headers: { ...(authorization && { authorization }) },
+      isRepeatable: true,
+    };
+    const readStatus = async () => {
+      const ownTimer = new AttemptTimer(planProbe(this.#options.timeouts, ROLE_PROBE_MS));
+      const read = async (response: Response) => Object(await response.json()) as Partial<ApiStatus>;
+      return (await this.attempt(endpoint, request, undefined, ownTimer, read)) as Attempt<Partial<ApiStatus>>;
+    };
+    // The attempt's own timer ends the wait.
+    return waitFor(probe.check(readStatus), Number.POSITIVE_INFINITY, Error, timer.controller.signal);
   }
 
   #batcherOf(endpoint: string): Batcher {

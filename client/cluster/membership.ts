@@ -20,11 +20,11 @@ import type { Expected } from '../calls/member-result.ts';
 import { onlyEndpoint, read } from '../calls/requests.ts';
 
 export function readCluster(caller: Caller, options: CallOptions): Promise<ApiCluster> {
-  return read(caller, '/v1/cluster', new URLSearchParams(), options, { expects: 'config_index' });
+  return read(caller, '/v1/cluster', new URLSearchParams(), options, { expects: 'config_index', needsPrimary: false });
 }
 
 export function readLeaderView(caller: Caller, options: CallOptions): Promise<ApiLeaderView> {
-  return read(caller, '/v1/cluster/leader', new URLSearchParams(), options, { expects: 'peers' });
+  return read(caller, '/v1/cluster/leader', new URLSearchParams(), options, { expects: 'peers', needsPrimary: false });
 }
 
 export function bootstrap(caller: Caller, record: ApiBootstrap, options: CallOptions): Promise<ApiBootstrap> {

@@ -7,8 +7,8 @@ import { read, write } from '../calls/requests.ts';
 import type { WriteOptions } from '../options.ts';
 
 export async function list(caller: Caller, options: CallOptions): Promise<ApiLimitedPrefix[]> {
-  return (await read<ApiLimitedPrefixes>(caller, '/v1/limits', new URLSearchParams(), options, { expects: 'limits' }))
-    .limits;
+  const more = { expects: 'limits', needsPrimary: false } as const;
+  return (await read<ApiLimitedPrefixes>(caller, '/v1/limits', new URLSearchParams(), options, more)).limits;
 }
 
 export async function set(

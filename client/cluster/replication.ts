@@ -26,6 +26,7 @@ export function replay(caller: Caller, revisions: Uint8Array, options: CallOptio
   return postRepeatable(caller, '/v1/replay', toBytes(revisions), options);
 }
 
+/** In these routes, `follower` means that the change is invalid in the cluster's state. */
 function postRepeatable<T>(caller: Caller, path: string, body: object, options: CallOptions): Promise<T> {
-  return caller.json({ method: 'POST', path, body, isRepeatable: true, mayWait: true }, options);
+  return caller.json({ method: 'POST', path, body, isRepeatable: true, mayWait: true, primarySearch: 'None' }, options);
 }

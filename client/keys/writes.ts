@@ -153,7 +153,14 @@ export async function txn(
   } as const;
   // Anything but a `get` counts as a write, so that an operation that this client does not know keeps its idempotency key.
   if (operations.every(({ get }) => get)) {
-    const read = { ...request, isReadOnly: true, isRepeatable: true, mayWait: true, takes: writeOptions };
+    const read = {
+      ...request,
+      isReadOnly: true,
+      needsPrimary: true,
+      isRepeatable: true,
+      mayWait: true,
+      takes: writeOptions,
+    };
     return txnResponse(await caller.json(read, options));
   }
   const response = write<ApiTxnResponse>(caller, request, options);

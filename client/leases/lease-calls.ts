@@ -8,7 +8,7 @@ import type {
   ApiLeases,
 } from '../api/leases.ts';
 import { checkArgument, flag, seconds, wholeNumber } from '../arguments.ts';
-import type { Caller, CallOptions } from '../calls/caller.ts';
+import { type Caller, type CallOptions, type InternalCallOptions, IS_ESTABLISHED } from '../calls/caller.ts';
 import type { Request } from '../calls/http-request.ts';
 import { read, write } from '../calls/requests.ts';
 import { getOptions, type WriteOptions, writeOptions } from '../options.ts';
@@ -29,7 +29,11 @@ export async function grant(
   return { id: response.id, ttlSeconds: response.ttl_seconds };
 }
 
-export async function keepAlive(caller: Caller, id: string, options: CallOptions): Promise<{ ttlSeconds: number }> {
+export async function keepAlive(
+  caller: Caller,
+  id: string,
+  options: InternalCallOptions,
+): Promise<{ ttlSeconds: number }> {
   const request: Request = {
     method: 'POST',
     path: `${leasePath(id)}/keepalive`,
@@ -38,6 +42,7 @@ export async function keepAlive(caller: Caller, id: string, options: CallOptions
     expects: 'ttl_seconds',
     // The timeout of a renewal is how a holder notices that the lease has expired.
     ignoresProgress: true,
+    primarySearch: options[IS_ESTABLISHED] === true ? 'UntilTimeout' : undefined,
   };
   return { ttlSeconds: (await caller.json<ApiKeepAliveResponse>(request, options)).ttl_seconds };
 }

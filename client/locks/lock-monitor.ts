@@ -6,6 +6,7 @@
  * not reveal the size of its pool. So the watches close whenever a poll stalls.
  */
 import { IS_ESTABLISHED, ON_FAILURE } from '../calls/caller.ts';
+import { isNotPrimary } from '../calls/primary.ts';
 import { isFromProxy, isOutage } from '../calls/retry.ts';
 import type { Client } from '../client.ts';
 import { QuorateError } from '../errors.ts';
@@ -155,6 +156,11 @@ class LockMonitor {
     } catch (error) {
       if (signal.aborted) return;
       if (error instanceof QuorateError && isOutage(error, true)) return recordFailure(error);
+      if (isNotPrimary(error)) {
+        // A holder's lease decides, as in an outage.
+        for (const { role, reject } of batch) if (role === 'Waiter') reject(error);
+        return;
+      }
       if (batch.length === 1) return batch[0]!.reject(error);
       // Bisect, so that neither a forbidden key nor a member's lower limit ends the other locks.
       const half = Math.ceil(batch.length / 2);

@@ -246,7 +246,7 @@ export class Watch implements AsyncIterable<WatchBatch> {
     if (prev === true) query.set('prev', 'true');
     const headers = { accept: 'text/event-stream' };
     const opened = await this.#caller.call(
-      { method: 'GET', path: '/v1/watch', query, headers, isRepeatable: true, expects: 'Events' },
+      { method: 'GET', path: '/v1/watch', query, headers, isRepeatable: true, needsPrimary: true, expects: 'Events' },
       { signal, [IS_ESTABLISHED]: this.#connection.isEstablished },
       async ({ response, endpoint }) => {
         if (response.body === null) throw new Error('the response has no body');

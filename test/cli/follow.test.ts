@@ -53,7 +53,7 @@ test('two regions switch over without data loss, and the former source rejects w
   await until('the write to arrive', async () =>
     (await ours.get('counted', { consistency: 'serializable' }))?.value === 'on' ? true : null,
   );
-  assert.equal((await ours.get('counted'))?.value, 'on');
+  assert.equal((await here.client(undefined, { allowStandby: true }).get('counted'))?.value, 'on');
   const metrics = await (await fetch(`${hereUrl}/metrics`)).text();
   assert.match(metrics, /^quorate_follow_behind_seconds [\d.e-]+$/m);
   following.child.kill('SIGTERM');
@@ -96,7 +96,7 @@ test('--finish-switchover marks a fenced source, and neither starts a switchover
     process: '',
   });
   await theirs.put('k', 'new');
-  assert.equal((await ours.get('k'))?.value, 'old');
+  assert.equal((await here.client(undefined, { allowStandby: true }).get('k'))?.value, 'old');
   assert.match(await follow(thereUrl, thereUrl, '--finish-switchover', 1), /the address belongs to cluster/);
   assert.match(await finish(), /marked as replaced/);
   await assert.rejects(ours.get('k'), { code: 'replaced' });
@@ -114,7 +114,7 @@ test('a cluster that is bootstrapped as a standby refuses writes and is not read
   const sourceUrl = cluster.members[0]!.url;
   await cluster.client().put('a', '1');
   const member = await cluster.add();
-  const standby = cluster.client([member]);
+  const standby = cluster.client([member], { allowStandby: true });
   await standby.bootstrap({ ...(await foundingRecord([await cluster.reportedStatusOf(member)])), standby: true });
   await assert.rejects(standby.put('early', 'x'), { code: 'follower' });
   assert.equal((await fetch(`${member.url}/readyz`)).status, 503);
@@ -151,7 +151,12 @@ test('a delete of 110,000 keys reaches the standby as one revision', async (t) =
   t.after(() => Promise.all([source.remove(), standby.remove()]));
   const theirs = source.client();
   // Counting the deleted keys can outlast a default attempt on a busy machine, and each retry would start over.
-  const ours = createClient({ endpoints: [standby.members[0]!.url], timeoutMs: 60_000, attemptTimeoutMs: 60_000 });
+  const ours = createClient({
+    endpoints: [standby.members[0]!.url],
+    timeoutMs: 60_000,
+    attemptTimeoutMs: 60_000,
+    allowStandby: true,
+  });
   for (let first = 0; first < KEYS; first += KEYS_PER_TXN) {
     const keys = Array.from({ length: KEYS_PER_TXN }, (_, n) => `many/${first + n}`);
     await theirs.txn({ then: keys.map((key) => operation.put(key, '')) });

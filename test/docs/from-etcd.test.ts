@@ -82,10 +82,11 @@ test('a live migration replicates from etcd and then fences it', async (t) => {
   );
   {
     await using _following = start(follow!.split(' ').slice(1));
+    const get = (key: string) => cluster.client.get(key, { consistency: 'serializable' });
     // The standby rejects reads during its first copy.
-    await until('the key', () => cluster.client.get('a'), { retryOnError: true });
+    await until('the key', () => get('a'), { retryOnError: true });
     await etcdctl(old, 'put', 'b', '1');
-    await until('the next key', async () => ((await cluster.client.get('b')) === null ? null : true));
+    await until('the next key', async () => ((await get('b')) === null ? null : true));
   }
   await shellIn(directory.path).run(takeOver!);
   await cluster.client.put('b', '2');

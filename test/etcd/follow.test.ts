@@ -169,7 +169,7 @@ test('replication resumes even after etcd has compacted, and etcd is unchanged u
 test('a standby needs consent to overwrite its keys after a restore with a revision bump, but not after a compaction', async () => {
   await using world = await setUp(1);
   const { etcd, theirs, cluster, args } = world;
-  const standby = cluster.client();
+  const standby = cluster.client(undefined, { allowStandby: true });
   const put = (key: string) => theirs.raw('KV/Put', 'PutRequest', { key: bytes(key), value: bytes(key) });
   await put('base');
   const snapshot = await etcd.saveSnapshot();

@@ -1,5 +1,7 @@
 /** A Quorate cluster of real processes that is bootstrapped and observed through the HTTP API. */
+
 import { type ApiStatus, type Client, createClient, formCluster } from '../../client/index.ts';
+import type { ClientOptions } from '../../client/options.ts';
 import { CLI } from '../../tools/test-runner/programs-under-test.ts';
 import { quorateCommand } from './member-commands.ts';
 import { type Member, makeClusterDirectory, ProcessCluster } from './process-cluster.ts';
@@ -54,9 +56,9 @@ export class LocalCluster extends ProcessCluster {
     return this.start(spec, quorateCommand(spec, { program, flags: ['--log-level=error', ...this.#flags, ...flags] }));
   }
 
-  client(members: readonly Member[] = this.members): Client {
+  client(members: readonly Member[] = this.members, options: Pick<ClientOptions, 'allowStandby'> = {}): Client {
     // A request can span a restart of all members, which is slow on a busy machine.
-    return createClient({ endpoints: members.map(({ url }) => url), timeoutMs: 60_000 });
+    return createClient({ endpoints: members.map(({ url }) => url), timeoutMs: 60_000, ...options });
   }
 
   /** Starts a stopped member again with its data. It runs this source tree unless `program` names another version. */

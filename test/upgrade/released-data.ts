@@ -76,7 +76,9 @@ export function copyStandbys(release: Release, target: string): Promise<KeptData
       // The second key can only arrive after the first copy is complete.
       for (const key of ['copied', 'replicated']) {
         await source.cluster.client().put(key, 'x');
-        await until(`${key} to arrive`, () => standby.cluster.client().get(key), { retryOnError: true });
+        await until(`${key} to arrive`, () => standby.cluster.client(undefined, { allowStandby: true }).get(key), {
+          retryOnError: true,
+        });
       }
     }
     for (const [name, { cluster, member }] of Object.entries({ source, standby })) {

@@ -3,6 +3,7 @@
 /** A standby that a release has created keeps working through the upgrade, with either version of `quorate follow`. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { createClient } from '../../client/index.ts';
 import { lastRelease } from '../../tools/release/releases.ts';
 import { Program, run, start } from '../cli/testing/program.ts';
 import { LocalCluster } from '../harness/local-cluster.ts';
@@ -19,7 +20,15 @@ test(`a standby of ${lastRelease.version} is upgraded, and takes over from a sou
     await using _running = follower;
     await source.client().put(key, 'x');
     // A standby refuses reads until its first copy is complete.
-    await until(`${key} to arrive`, () => standby.client().get(key), { retryOnError: true });
+    await until(`${key} to arrive`, () => standby.client(undefined, { allowStandby: true }).get(key), {
+      retryOnError: true,
+    });
+    await assert.rejects(standby.client().get(key), { code: 'follower', message: /allowStandby/ });
+    await source.client().put(key, 'newer');
+    const both = () => createClient({ endpoints: [member.url, ...source.urls], timeoutMs: 60_000 });
+    assert.equal((await both().get(key))?.value, 'newer');
+    assert.ok((await both().txn({ if: [{ key, value: 'newer' }] })).succeeded);
+    await both().put(key, 'x');
   };
   await replicate('released follower', new Program(released, args, {}));
   await replicate('new follower', start(args));

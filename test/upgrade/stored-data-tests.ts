@@ -40,7 +40,9 @@ async function switchOver(release: Release, from: string, to: string): Promise<v
   const kept = await copyStandbys(release, directory.path);
   await open(join(directory.path, from), (source, sourceUrl) =>
     open(join(directory.path, to), async (standby, standbyUrl) => {
-      await assert.rejects(standby.put('stale', 'x'), { code: /^(follower|replaced)$/ });
+      // The client would wait for the fence to be lifted.
+      const refused = await fetch(`${standbyUrl}/v1/kv/stale`, { method: 'PUT', body: 'x' });
+      assert.match(await refused.text(), /"code":"(follower|replaced)"/);
       await source.put('upgraded', 'x');
       await succeed(['follow', sourceUrl, `--endpoints=${standbyUrl}`, '--switchover']);
       await assertKeysAreThere(standby, kept);

@@ -11,7 +11,7 @@ type Entry = { readonly request: CallRequest; readonly body: Buffer };
 const FIELDS = ['method', 'path', 'headers', 'body_bytes'];
 const METHODS = ['GET', 'PUT', 'DELETE', 'POST'];
 /** Credentials belong to the batch, where a proxy can check or add them. */
-const HEADERS = ['idempotency-key', 'if-match', 'if-none-match', RETRY_AGE_HEADER];
+const HEADERS = ['accept', 'idempotency-key', 'if-match', 'if-none-match', RETRY_AGE_HEADER];
 const PATH = /^\/[!-~]*$/;
 const HEADER_VALUE = /^[ -~]*$/;
 const NEWLINE = 0x0a;

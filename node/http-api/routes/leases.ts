@@ -65,7 +65,10 @@ export async function leaseStatus(exchange: Exchange, parameters: LeaseParameter
   const id = leaseOf(parameters);
   const withKeys = query.flag('keys', false);
   const options = requestOptions(query, exchange);
-  const { lease, remainingMs } = await exchange.member.timeToLive(id, options);
+  const { lease, remainingMs } = await exchange.member.timeToLive(id, {
+    ...options,
+    needsPrimary: exchange.needsPrimary,
+  });
   const response: Paged<ApiLeaseStatus> = {
     id: String(lease.id),
     ttl_seconds: lease.ttlSeconds,

@@ -3,7 +3,9 @@
 import { RETRY_AGE_HEADER } from '../../../client/api/headers.ts';
 import { RequestError } from '../../../platform/runtime/request-error.ts';
 import { refusalOf } from '../../server/store-errors.ts';
-import { wasStandbySince } from '../../store/commands/index.ts';
+import type { RequestOptions } from '../../server/types.ts';
+import { dependencyOfCommand } from '../../store/cluster/index.ts';
+import { isStandby, wasStandbySince } from '../../store/commands/index.ts';
 import type { EncodeItems } from '../../store/read/index.ts';
 import type { Command, Failed, Result } from '../../store/types.ts';
 import type { Call } from '../server/call.ts';
@@ -27,10 +29,14 @@ export async function propose(
   const isWanted = (): boolean => call.isWanted;
   const proposeAs = async (path: string): Promise<Exclude<Result, Failed>> => {
     const options = writeOptions(key, { method: method!, path, query, ifMatch, ifNoneMatch, body }, call);
-    assertRetryIsSafe(call);
-    const result = await call.member.propose(command, { ...options, isWanted, encode });
-    if (result.kind === 'Failed') throw refusalOf(result);
-    return result;
+    const isLookup = headers[RETRY_AGE_HEADER] !== undefined && (await mayRepeatSourceWrite(call, command, options));
+    const result = await call.member.propose(command, { ...options, isWanted, encode, isLookup });
+    if (result.kind !== 'Failed') return result;
+    if (!isLookup || result.code !== 'invalid_request') throw refusalOf(result);
+    throw new RequestError(
+      'retry_unsafe',
+      "an earlier attempt of this write may have been applied by this cluster's source: read the current state before you repeat the write",
+    );
   };
   try {
     return await proposeAs(call.path);
@@ -48,14 +54,23 @@ function encodeFully(path: string): string {
   return path.replace(/[^%/]/g, encodeURIComponent);
 }
 
-/** A standby copies its source's writes, but not their stored responses, so it would apply such a write again. */
-function assertRetryIsSafe({ api, request }: Call): void {
-  const age = request.headers[RETRY_AGE_HEADER];
-  if (age === undefined) return;
-  if (!/^\d+$/.test(String(age))) throw invalid(`${RETRY_AGE_HEADER} must be a whole number of milliseconds`);
-  if (!wasStandbySince(api.member.replication(), Date.now() - Number(age) - RETRY_MARGIN_MS)) return;
-  throw new RequestError(
-    'outcome_unknown',
-    "an earlier attempt of this write may have been applied by this cluster's source: read the current state before you repeat the write",
-  );
+/**
+ * A standby copies its source's writes, but not their stored responses, so it would apply such a write again.
+ *
+ * @throws RequestError `follower` on a standby, which may be promoted before it applies a proposal
+ */
+async function mayRepeatSourceWrite(
+  { api: { member }, request }: Call,
+  command: Command,
+  options: RequestOptions,
+): Promise<boolean> {
+  const age = String(request.headers[RETRY_AGE_HEADER]);
+  if (!/^\d+$/.test(age)) throw invalid(`${RETRY_AGE_HEADER} must be a whole number of milliseconds`);
+  const firstAttemptMs = Date.now() - Number(age) - RETRY_MARGIN_MS;
+  // A lagging member may not know that its cluster has been a standby.
+  await member.readBarrier(options);
+  const replication = member.replication();
+  const refusal = isStandby(replication) ? member.unavailableError(dependencyOfCommand(command)) : null;
+  if (refusal !== null) throw refusal;
+  return wasStandbySince(replication, firstAttemptMs);
 }

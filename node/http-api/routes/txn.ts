@@ -49,6 +49,7 @@ async function proposeOrRead(call: Call, command: Txn, query: Query, body: Buffe
   const result = await call.member.read(command, {
     ...requestOptions(query, call),
     consistency: 'linearizable',
+    needsPrimary: call.needsPrimary,
     encode: itemsToJson,
     maxHeldBytes: call.maxHeldBytes,
   });

@@ -31,6 +31,7 @@ export async function watch(exchange: Exchange): Promise<void> {
     account,
     ...keys,
     startRevision,
+    needsPrimary: exchange.needsPrimary,
     returnPrevious: query.flag('prev', false),
     skipPuts: query.flag('skip_puts', false),
     skipDeletes: query.flag('skip_deletes', false),

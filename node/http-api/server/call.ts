@@ -6,6 +6,7 @@
 import { randomUUID } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import type { ApiErrorCode } from '../../../client/api/errors.ts';
+import { PRIMARY_PARAMETER } from '../../../client/api/headers.ts';
 import { PLACEHOLDER_TOKEN } from '../../../client/api/placeholder-token.ts';
 import { RequestError } from '../../../platform/runtime/request-error.ts';
 import type { ClientRequest } from '../../admission/client-request.ts';
@@ -102,6 +103,11 @@ export abstract class Call {
 
   get isRead(): boolean {
     return this.request.method === 'GET' || this.request.method === 'HEAD';
+  }
+
+  /** Whether a cluster that is not the primary must refuse this read. */
+  get needsPrimary(): boolean {
+    return this.request.headers.accept?.includes(PRIMARY_PARAMETER) === true;
   }
 
   /** Call before parsing or other work on the request's input. */

@@ -30,8 +30,12 @@ export const errorTable: Readonly<Record<ApiErrorCode, ErrorEntry>> = {
   grant_conflict: { status: 409, meaning: 'The member has accepted another bootstrap, join or recovery record.' },
   transfer_failed: { status: 409, meaning: 'The leadership transfer timed out.' },
   not_parked: { status: 409, meaning: 'The member already belongs to a cluster.' },
-  follower: { status: 409, meaning: 'A standby rejects writes, and reads during a copy.' },
+  follower: {
+    status: 409,
+    meaning: 'A standby rejects writes, and reads during a copy or with `Accept: */*; role=primary`.',
+  },
   replaced: { status: 409, meaning: 'Another cluster has [replaced](standby.md#replaced-clusters) this one.' },
+  retry_unsafe: { status: 409, meaning: 'The former source may have applied an earlier attempt.' },
   revision_mismatch: { status: 409, meaning: 'A replication request expects another revision.' },
   limit_reached: { status: 409, meaning: 'The write exceeds a key or byte quota.' },
   not_a_counter: { status: 409, meaning: 'An incremented value is not a decimal integer.' },

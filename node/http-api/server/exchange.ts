@@ -144,6 +144,7 @@ export class Exchange extends Call {
     const { streams, mover } = this.api;
     if (streams.isClosing || mover.isMoving || this.#cannotDrain()) headers.push('Connection', 'close');
     if (BATCHABLE_ROUTES.has(this.route)) headers.push(BATCH_HEADER, '1');
+    if (this.needsPrimary) headers.push('Vary', 'Accept');
     // A cached response would make a linearizable read stale.
     if (!headers.includes('Cache-Control')) headers.push('Cache-Control', 'no-store');
     if (!this.request.complete && this.request.readableFlowing === null) this.receiveBodyInTurns();

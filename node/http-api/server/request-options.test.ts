@@ -12,12 +12,19 @@ const known = new Set([...readParameters, 'lease', 'prev']);
 const read = (query: string) => readOptions(parseQuery(query, known), bounds);
 
 test('requests default to linearizable, forwarded, and a timeout of 5 seconds', () => {
-  assert.deepEqual(read(''), { timeoutMs: 5000, mayForward: true, request, consistency: 'linearizable' });
+  assert.deepEqual(read(''), {
+    timeoutMs: 5000,
+    mayForward: true,
+    request,
+    consistency: 'linearizable',
+    needsPrimary: false,
+  });
   assert.deepEqual(read('consistency=serializable'), {
     timeoutMs: 5000,
     mayForward: true,
     request,
     consistency: 'serializable',
+    needsPrimary: false,
   });
   assert.equal(read('forward=false').mayForward, false);
 });

@@ -2,7 +2,7 @@
 
 import { createHash } from 'node:crypto';
 import type { ClientRequest } from '../../admission/client-request.ts';
-import type { ReadOptions, RequestOptions, WriteOptions } from '../../server/types.ts';
+import type { PrimaryOption, ReadOptions, RequestOptions, WriteOptions } from '../../server/types.ts';
 import { invalid } from './errors.ts';
 import type { ApiLimits } from './limits.ts';
 import type { Query } from './query.ts';
@@ -21,13 +21,13 @@ export function requestOptions(
   return { timeoutMs: request.maxQueuedMs, mayForward: query.flag('forward', true), request };
 }
 
-export function readOptions(query: Query, bounds: Bounds): ReadOptions {
+export function readOptions(query: Query, bounds: Bounds & PrimaryOption): ReadOptions {
   const consistency = query.text('consistency') ?? 'linearizable';
   if (consistency !== 'linearizable' && consistency !== 'serializable') {
     throw invalid(`'consistency' is '${consistency}'; it must be linearizable or serializable`);
   }
   const { timeoutMs, mayForward, request } = requestOptions(query, bounds);
-  return { timeoutMs, mayForward, request, consistency };
+  return { timeoutMs, mayForward, request, consistency, needsPrimary: bounds.needsPrimary === true };
 }
 
 /** The parts of a request that its idempotency key covers. Timeout and forwarding are excluded. */

@@ -156,8 +156,8 @@ class Caller {
   #perform(invocation: Invocation): unknown {
     const { rule, args } = invocation;
     if (rule.range !== undefined) this.#recordRange(rule.range(...args));
-    const replaced = acceptsWrites(this.#member.replication()) ? null : this.#replaceDenial(invocation);
-    if (replaced !== null) return Promise.reject(replaced);
+    const refusal = acceptsWrites(this.#member.replication()) ? null : this.#replaceDenial(invocation);
+    if (refusal !== null) return Promise.reject(refusal);
     switch (rule.effect) {
       case 'Local':
         if (rule.needs !== null) this.#check(this.#member.auth(), invocation);
@@ -175,16 +175,16 @@ class Caller {
   }
 
   /**
-   * A replaced cluster's users are outdated too. Its denial would keep a client from the successor, which may know the
-   * client's token or permission.
+   * Only the primary's users are current. Another cluster's denial would keep a client from the primary, which may know
+   * the client's token or permission.
    */
   #replaceDenial(invocation: Invocation): RequestError | null {
     const {
       rule: { dependsOn, needs },
       args,
     } = invocation;
-    const replaced = this.#member.replacedError(typeof dependsOn === 'function' ? dependsOn(...args) : dependsOn);
-    return replaced === null || needs === null || this.#passes(invocation) ? null : replaced;
+    const refusal = this.#member.unavailableError(typeof dependsOn === 'function' ? dependsOn(...args) : dependsOn);
+    return refusal === null || needs === null || this.#passes(invocation) ? null : refusal;
   }
 
   #passes(asked: Needs | Invocation): boolean {

@@ -23,6 +23,7 @@ export { REFUSAL_PHRASES } from './refusal-phrases.ts';
 export {
   acceptsWrites,
   isIncomplete,
+  isStandby,
   PRIMARY,
   type Replication,
   sourceOf,

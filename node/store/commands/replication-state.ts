@@ -134,9 +134,16 @@ export function sourceOf({ role }: Replication): string | null {
 }
 
 /** Whether this cluster was the standby of another one at or after this time. */
-export function wasStandbySince({ role, follower }: Replication, wallMs: number): boolean {
-  if (role.state === 'Promoted') return follower.activeMs !== null && follower.activeMs >= wallMs;
-  return role.state !== 'Primary' && role.state !== 'Fenced';
+export function wasStandbySince(replication: Replication, wallMs: number): boolean {
+  const { role, follower } = replication;
+  if (isStandby(replication)) return true;
+  const wasPromoted = 'promotion' in role && role.promotion !== null;
+  return wasPromoted && follower.activeMs !== null && follower.activeMs >= wallMs;
+}
+
+/** Whether the cluster copies another one, or waits to. A fenced cluster does neither. */
+export function isStandby(replication: Replication): boolean {
+  return !acceptsWrites(replication) && replication.role.state !== 'Fenced';
 }
 
 /** Whether the keys may be a state that the source never had. */

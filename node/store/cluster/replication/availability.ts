@@ -7,7 +7,7 @@
 import { failsIfFollowing } from '../../commands/commands.ts';
 import { failed } from '../../commands/errors.ts';
 import { REFUSAL_PHRASES } from '../../commands/refusal-phrases.ts';
-import { acceptsWrites, isIncomplete, whyReadOnly } from '../../commands/replication-state.ts';
+import { acceptsWrites, isIncomplete, sourceOf, whyReadOnly } from '../../commands/replication-state.ts';
 import type { Command, Failed } from '../../commands/types.ts';
 import { type ReplicatedState, successorOf } from './replaced.ts';
 
@@ -24,6 +24,8 @@ const REFUSED_WHILE = {
   AllKeys: ['Copying'],
   CurrentState: ['Replaced'],
   AllCurrentKeys: ['Copying', 'Replaced'],
+  /** A read whose client accepts only the primary's response. */
+  PrimaryState: ['Copying', 'ReadOnly', 'Replaced'],
   Primary: ['Copying', 'ReadOnly', 'Replaced'],
 } as const satisfies Record<string, readonly Standing[]>;
 
@@ -48,10 +50,16 @@ export function refuseUnavailable(state: ReplicatedState, dependency: Dependency
         'Serializable reads still work, such as quorate export --serializable',
     );
   }
+  if (dependency === 'Primary') return failed('follower', whyReadOnly(replication));
+  if (standing === 'Copying') {
+    return failed(
+      'follower',
+      `${REFUSAL_PHRASES.IncompleteCopy} of its source: wait until quorate status reports that it is in sync, or use the source`,
+    );
+  }
+  const takeover = replication.role.state === 'Fenced' ? `, which ${REFUSAL_PHRASES.Fenced}` : '';
   return failed(
     'follower',
-    dependency === 'Primary'
-      ? whyReadOnly(replication)
-      : `${REFUSAL_PHRASES.IncompleteCopy} of its source: wait until quorate status reports that it is in sync, or use the source`,
+    `this cluster follows cluster ${sourceOf(replication)}${takeover}, so its data may be outdated: read from the primary`,
   );
 }

@@ -1,0 +1,116 @@
+// @test {"suite": "integration"}
+
+/** A client that lists a source and its standby, against real members. */
+import assert from 'node:assert/strict';
+import { type TestContext, test } from 'node:test';
+import { RETRY_AGE_HEADER } from '../client/api/headers.ts';
+import { type Client, createClient } from '../client/index.ts';
+import { operation } from '../client/keys/transaction.ts';
+import { errorOf, startTestApi } from '../node/http-api/testing/start-test-api.ts';
+import { changeAuth, ENABLE, rootUser } from '../node/server/testing/test-users.ts';
+import { clusterIdOf } from './cluster.ts';
+
+const OTHER = '00000000000000c2';
+const RETRY = { 'idempotency-key': 'once', [RETRY_AGE_HEADER]: '5' };
+
+/** The standby lags: it has `old` where its source has `new`, and lacks the key `added` and the lease. */
+async function startPair(t: TestContext) {
+  const [source, standby] = [await startTestApi(t), await startTestApi(t)];
+  const admin = createClient({ endpoints: [standby.url] });
+  await admin.put('k', 'old');
+  await admin.setLimit('k', { keys: 1 });
+  await admin.changeReplication({ kind: 'Fence', cluster: await clusterIdOf(admin), successor: OTHER, attempt: 1 });
+  await admin.changeReplication({ kind: 'Resume', epoch: 1 });
+  const writer = createClient({ endpoints: [source.url] });
+  await writer.put('added', 'new');
+  await writer.put('k', 'new');
+  await writer.grantLease(600, { id: '7' });
+  const promote = () => admin.changeReplication({ kind: 'Promote', epoch: 1, revision: 2 });
+  return { source, standby, admin, promote, endpoints: [standby.url, source.url] };
+}
+
+const READS: Record<string, (client: Client) => Promise<boolean>> = {
+  get: async (client) => (await client.get('k'))?.value === 'new',
+  'get of a new key': async (client) => (await client.get('added')) !== null,
+  'get at a revision': async (client) => (await client.get('k', { revision: 3 }))?.value === 'new',
+  count: async (client) => (await client.count()) === 2,
+  range: async (client) => (await Array.fromAsync(client.range())).length === 2,
+  history: async (client) => (await client.history('k').next()).value?.item.value === 'new',
+  txn: async (client) => (await client.txn({ if: [{ key: 'k', value: 'new' }], then: [operation.get('k')] })).succeeded,
+  lease: async (client) => (await client.lease('7')).id === '7',
+  leases: async (client) => (await client.leases()).length === 1,
+  async watch(client) {
+    const watch = client.watch({ key: 'k' });
+    return (await watch.start().finally(() => watch.close())) === 4;
+  },
+};
+
+test('only the primary serves a linearizable read or a watch, unless the client allows a standby', async (t) => {
+  const { standby, endpoints } = await startPair(t);
+  for (const [name, isCurrent] of Object.entries(READS)) {
+    assert.ok(await isCurrent(createClient({ endpoints })), name);
+    const refusal = { code: 'follower', message: /may be outdated.*allowStandby: true/ };
+    await assert.rejects(isCurrent(createClient({ endpoints: [standby.url] })), refusal, name);
+  }
+  assert.equal((await createClient({ endpoints, allowStandby: true }).get('k'))?.value, 'old');
+  assert.equal((await createClient({ endpoints }).get('k', { consistency: 'serializable' }))?.value, 'old');
+  assert.equal(await (await standby.request('/v1/kv/k')).text(), 'old');
+  assert.ok(!standby.observed.some((request) => request.includes('/v1/status')));
+});
+
+test('a standby refuses the reads of a batch too', async (t) => {
+  const { standby, endpoints } = await startPair(t);
+  const batches: string[] = [];
+  const recording: typeof fetch = async (url, init) => {
+    const response = await fetch(url, init);
+    if (response.ok && response.url.endsWith('/v1/batch')) batches.push(response.url);
+    return response;
+  };
+  const client = createClient({ endpoints, fetch: recording });
+  await client.get('k', { consistency: 'serializable' });
+  const reads = ['get', 'get of a new key', 'txn', 'get', 'txn'].map((name) => READS[name]!(client));
+  assert.ok((await Promise.all(reads)).every(Boolean));
+  assert.equal(batches[0], `${standby.url}/v1/batch`);
+});
+
+test('a command prefers the primary, and reports when it falls back to a standby', async (t) => {
+  const { source, standby, endpoints } = await startPair(t);
+  const reported: string[] = [];
+  const get = async () =>
+    (await createClient({ endpoints, onStandbyRead: (endpoint) => reported.push(endpoint) }).get('k'))?.value;
+  assert.deepEqual([await get(), reported], ['new', []]);
+  await source.server.close(0);
+  assert.deepEqual([await get(), reported], ['old', [standby.url]]);
+});
+
+test("neither a standby's quota nor its outdated users keep a client from the primary", async (t) => {
+  const { standby, endpoints, admin } = await startPair(t);
+  await createClient({ endpoints }).put('k2', 'new');
+  const auth = { isEnabled: true, revision: 5, tokenKey: 'AA==', users: [], roles: [] };
+  await admin.changeReplication({ kind: 'SetUsers', epoch: 1, previous: standby.member.auth().revision, auth });
+  await createClient({ endpoints }).put('k3', 'new');
+  await createClient({ endpoints }).keepAlive('7');
+  assert.equal((await createClient({ endpoints }).get('k'))?.value, 'new');
+});
+
+test('a standby refuses a retry without proposing it', async (t) => {
+  const { standby } = await startPair(t);
+  assert.equal((await errorOf(await standby.put('/v1/kv/k', 'v', RETRY))).code, 'follower');
+  assert.notEqual(standby.member.calls.at(-1)?.[0], 'propose');
+});
+
+test('a promoted cluster returns the stored response to a retry, and applies no other retry', async (t) => {
+  const { standby, admin, promote } = await startPair(t);
+  await promote();
+  for (let repeats = 0; repeats < 2; repeats++) {
+    const { status, code } = await errorOf(await standby.put('/v1/kv/k?prev=true', 'v', RETRY));
+    assert.deepEqual([status, code], [409, 'retry_unsafe']);
+  }
+  assert.equal((await admin.get('k'))?.value, 'old');
+  const first = await (await standby.put('/v1/kv/k?prev=true', 'v', { 'idempotency-key': 'once' })).json();
+  assert.deepEqual(await (await standby.put('/v1/kv/k?prev=true', 'v', RETRY)).json(), first);
+  assert.equal((await admin.get('k'))?.version, 2);
+
+  await changeAuth(standby.member, ...rootUser('root'), ENABLE);
+  assert.equal((await errorOf(await standby.put('/v1/kv/k?prev=true', 'v', RETRY))).code, 'unauthenticated');
+});
