@@ -37,7 +37,7 @@ function route(call: string, body?: object): Request {
 const WRITES = [
   ...named(/KV\/(Put|DeleteRange|Txn)$|Lease(Grant|Revoke|KeepAlive)$|^v3lockpb|\/(Campaign|Proclaim|Resign)$/),
   ...named(/Auth\/(AuthEnable|(User|Role)(Add|Delete|Change|Grant|Revoke)\w*)$/),
-  ...named(/^(PUT|DELETE|POST) \/v1\/(kv|txn|leases|raise-revision)/),
+  ...named(/^(PUT|DELETE|POST) \/v1\/(kv|increment|txn|leases|raise-revision)/),
 ];
 const KEY_PATHS = ['/v1/kv/k?', '/v1/kv?prefix=k&', '/v1/history?key=k&', '/v1/history?prefix=k&', '/v1/snapshot?'];
 const CURRENT_KEYS = [
