@@ -4,8 +4,10 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { RETRY_AGE_HEADER } from '../client/api/headers.ts';
+import { AuthApi } from '../client/gateway/auth-api.ts';
 import { type Client, createClient } from '../client/index.ts';
 import { operation } from '../client/keys/transaction.ts';
+import { startTestEtcd } from '../node/etcd/testing/start-test-etcd.ts';
 import { errorOf, startTestApi } from '../node/http-api/testing/start-test-api.ts';
 import { changeAuth, ENABLE, rootUser } from '../node/server/testing/test-users.ts';
 import { clusterIdOf } from './cluster.ts';
@@ -91,6 +93,18 @@ test("neither a standby's quota nor its outdated users keep a client from the pr
   await createClient({ endpoints }).put('k3', 'new');
   await createClient({ endpoints }).keepAlive('7');
   assert.equal((await createClient({ endpoints }).get('k'))?.value, 'new');
+});
+
+test('a change of users or roles passes a fenced cluster and a standby', async (t) => {
+  const [other, primary] = [await startTestEtcd(t), await startTestEtcd(t)];
+  const admin = createClient({ endpoints: [other.url] });
+  const addRole = (name: string) => new AuthApi({ endpoints: [other.url, primary.url] }).change('role/add', { name });
+  await admin.changeReplication({ kind: 'Fence', cluster: await clusterIdOf(admin), successor: OTHER, attempt: 1 });
+  await addRole('fenced');
+  await admin.changeReplication({ kind: 'Resume', epoch: 1 });
+  await addRole('standby');
+  const { roles } = await new AuthApi({ endpoints: [primary.url] }).read<{ roles: string[] }>('role/list', {});
+  assert.deepEqual(roles, ['fenced', 'standby']);
 });
 
 test('a standby refuses a retry without proposing it', async (t) => {

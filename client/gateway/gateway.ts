@@ -14,6 +14,7 @@ export function createGatewayCaller(options: ClientOptions): Caller {
 /** Maps the gateway's errors to the codes of the HTTP API, which determine what the client retries. */
 const codes: readonly (readonly [refusal: RegExp, code: ApiErrorCode])[] = [
   [REPLACED_REFUSAL, 'replaced'],
+  [/^this cluster (follows cluster|is a standby)/, 'follower'],
   [/user name is empty|authentication failed/, 'unauthenticated'],
   [/revision of auth store is old/, 'auth_outdated'],
   [/no leader|unhealthy cluster/, 'no_leader'],
