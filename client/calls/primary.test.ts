@@ -15,6 +15,9 @@ const RESPONSES = {
   fenced: () => refuse('follower', 'this cluster follows cluster 2, which has taken over or is taking over'),
   replaced: () => refuse('replaced'),
   slow: () => refuse('timeout', 'timeout', 504),
+  parked: () => refuse('parked', 'parked', 503),
+  leaderless: () => refuse('no_leader', 'no_leader', 503),
+  busy: () => refuse('overloaded', 'overloaded', 429),
   promoted: () => refuse('retry_unsafe'),
   down: (): Response => {
     throw new TypeError('fetch failed', { cause: { code: 'ECONNREFUSED' } });
@@ -72,6 +75,18 @@ test("a promoted cluster's refusal of a retry is final, and no refusal clears th
     await assert.rejects(client.put('k', 'v'), { code: 'outcome_unknown' });
     assert.equal(asked.length, 2);
   }
+});
+
+test('a command falls back to a standby beside a member that cannot serve, but waits for a busy primary', async () => {
+  const readBeside = async (other: Kind[]): Promise<string[]> => {
+    const reported: string[] = [];
+    const { client } = connect([other, ['standby', 'primary']], { onStandbyRead: (one) => reported.push(one) });
+    await client.count();
+    return reported;
+  };
+  for (const kind of ['down', 'parked', 'leaderless'] as const)
+    assert.deepEqual(await readBeside([kind]), ['http://member:2'], kind);
+  assert.deepEqual(await readBeside(['busy', 'primary']), []);
 });
 
 test('a change of the replication state is not repeated at other members', async () => {

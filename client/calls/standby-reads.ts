@@ -1,6 +1,6 @@
 /** Decides which endpoints may serve a linearizable read although they do not belong to the primary. */
 import { PRIMARY_PARAMETER } from '../api/headers.ts';
-import { QuorateError } from '../errors.ts';
+import { QuorateError, type QuorateErrorCode } from '../errors.ts';
 import type { Request } from './http-request.ts';
 import { isNotPrimary } from './primary.ts';
 
@@ -12,6 +12,15 @@ export type StandbyOptions = {
 };
 
 const ADVICE = ". To read a standby's data, create the client with allowStandby: true";
+
+/** The errors of a member that serves no reads, and may belong to either cluster. */
+const OUT_OF_SERVICE: ReadonlySet<QuorateErrorCode> = new Set([
+  'unreachable',
+  'not_ready',
+  'parked',
+  'stopping',
+  'no_leader',
+]);
 
 export class StandbyReads {
   readonly #options: StandbyOptions;
@@ -43,7 +52,7 @@ export class StandbyReads {
   }
 
   /**
-   * With `onStandbyRead`, falls back once every endpoint has refused a read or is unreachable.
+   * With `onStandbyRead`, falls back once every endpoint has refused a read or is out of service.
    *
    * @param error null if the read has succeeded
    * @param earlier the errors of the call's earlier attempts, by endpoint
@@ -57,7 +66,9 @@ export class StandbyReads {
       return false;
     }
     const errorOf = (one: string) => (one === endpoint ? error : earlier.get(one));
-    if (!endpoints.every((one) => isNotPrimary(errorOf(one)) || errorOf(one)?.code === 'unreachable')) return false;
+    const mayBePrimary = (last?: QuorateError) =>
+      last === undefined || !(isNotPrimary(last) || OUT_OF_SERVICE.has(last.code));
+    if (endpoints.map(errorOf).some(mayBePrimary)) return false;
     const refusing = endpoints.filter((one) => isNotPrimary(errorOf(one)));
     for (const one of refusing) this.#fallbacks.add(one);
     return refusing.length > 0;
