@@ -21,14 +21,16 @@ export function promotedOf(promotion: NonNullable<ApiReplication['promotion']>):
   return { sourceId: source, lastRevision: last_revision, isForced: forced, attempt: epoch };
 }
 
-type FenceContext = {
+export type FenceContext = {
   readonly standby: Standby;
   readonly onMessage: (text: string) => void;
   readonly signal: AbortSignal;
+  /** Throws if the source must not be fenced for a cluster in this state. */
+  readonly checkSuccessor?: (own: ApiFollowed) => void;
 };
 
 export async function fenceFormerSource(
-  { standby, signal, onMessage }: FenceContext,
+  { standby, signal, onMessage, checkSuccessor }: FenceContext,
   source: Source,
   connection: SourceConnection,
   promoted: Promoted & { sourceId: string },
@@ -43,6 +45,7 @@ export async function fenceFormerSource(
     const own = await standby.followed();
     if (own.source === sourceId)
       throw new FollowError('the cluster follows its former source again, which was therefore not fenced');
+    checkSuccessor?.(own);
     const target = { sourceId, successor, attempt };
     try {
       await (isQuorate ? quorateFence(source.admin, target) : etcdFence(source, connection, target, false)).raise();

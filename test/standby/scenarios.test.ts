@@ -779,3 +779,15 @@ test('a follower that was cut off during a failback neither fences the new prima
     assert.match(await scene.errorOf(follower), /was therefore not fenced/);
     assert.deepEqual([a.state, b.state], ['Promoted', 'Fenced']);
   }));
+
+test('a follower does not fence its source for a cluster that has lost its promotion', () =>
+  scenario('Quorate', async (scene) => {
+    const { a, b } = scene;
+    const empty = await b.backUp();
+    const follower = await failOverBesideFollower(scene, false);
+    // The user gives up the promoted cluster, and prepares a new standby at its address.
+    await b.restart(empty);
+    a.isUp = true;
+    assert.match(await scene.errorOf(follower), /no longer the one that the failover promoted/);
+    assert.ok(a.isWritable);
+  }));
