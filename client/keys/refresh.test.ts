@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { isMarkedLease } from '../api/marked-leases.ts';
+import { isMarkedLease, markedLeaseId } from '../api/marked-leases.ts';
+import { toBytes } from '../bytes.ts';
 import type { Client } from '../client.ts';
 import type { PutOptions } from '../options.ts';
 import { after, before, type Link, refusal, Scenario } from '../testing/scenario.ts';
@@ -73,6 +74,15 @@ for (const [name, grant] of Object.entries(foreignLeases)) {
     assert.notEqual(await readLease(), lease);
   });
 }
+
+test('a put does not write with its own lease if a standby has shortened it', async (t) => {
+  const { direct, client, readLease } = await start(t);
+  const id = String(markedLeaseId(toBytes(KEY), TTL.ttlSeconds, 'standby'));
+  await direct.grantLease(1, { id });
+  await direct.put(KEY, 'old', { lease: id });
+  await client.put(KEY, 'new', TTL);
+  assert.equal((await direct.keepAlive(await readLease())).ttlSeconds, TTL.ttlSeconds);
+});
 
 test('a put with a condition or an idempotency key grants a marked lease, and renews none', async (t) => {
   const { direct, link, client, readLease } = await start(t);

@@ -16,7 +16,7 @@ import { operation, type TxnResponse } from './transaction.ts';
 
 export type RefreshStore = {
   txn(transaction: ApiTxn, options: CallOptions): Promise<TxnResponse>;
-  keepAlive(id: string, options: CallOptions): Promise<unknown>;
+  keepAlive(id: string, options: CallOptions): Promise<{ ttlSeconds: number }>;
 };
 
 export type Refresh<T> = {
@@ -57,13 +57,20 @@ export class Refresher {
     }
   }
 
-  async #renew<T>(store: RefreshStore, { key, value }: Refresh<T>, lease: string, deadline: Deadline): Promise<string> {
+  /** Returns the lease, or null if it would end too early. */
+  async #renew<T>(
+    store: RefreshStore,
+    { key, value, ttlSeconds }: Refresh<T>,
+    lease: string,
+    deadline: Deadline,
+  ): Promise<string | null> {
     if (!this.#hasWritten || performance.now() < this.#failuresEndAtMs) {
       // Without comparisons, `else` never runs. Members still check its permissions, size, quotas and disk space.
       await store.txn({ else: [operation.put(key, value, { lease })] }, limitsOf(deadline));
     }
-    await store.keepAlive(lease, limitsOf(deadline));
-    return lease;
+    const renewed = await store.keepAlive(lease, limitsOf(deadline));
+    // A promoted standby has a placeholder TTL for a lease that had ended on its source.
+    return renewed.ttlSeconds >= ttlSeconds ? lease : null;
   }
 }
 
