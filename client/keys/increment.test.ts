@@ -51,8 +51,24 @@ test('an increment is an ordinary put that keeps the lease, and only the first r
   assert.equal((await client.leases()).length, 1);
 });
 
+test('a request that fails keeps the format, and so the rollback', async (t) => {
+  const { client, member } = await start(t);
+  await client.txn({ then: [operation.put('text', 'x'), operation.put('high', String(MAX))] });
+  await assert.rejects(client.increment('text'), { code: 'not_a_counter' });
+  await assert.rejects(client.txn({ then: [operation.increment('high')] }), { code: 'counter_overflow' });
+  const steps = [operation.put('a', '', { lease: '7' }), operation.delete('a')];
+  await assert.rejects(client.txn({ then: steps.map((step) => ({ txn: { then: [step] } })) }), {
+    code: 'lease_not_found',
+  });
+  assert.equal(member.store.format, FORMAT);
+  await client.txn({ then: [operation.increment('a')], else: [operation.increment('text')] });
+  assert.equal(member.store.format, INCREMENT_FORMAT);
+});
+
 test('another value or an overflow fails, and its transaction changes nothing', async (t) => {
   const { client } = await start(t);
+  // Until the format is raised, the log never sees a failing increment.
+  await client.increment('a');
   for (const value of ['', 'x', '1\n', ' 1', '01', '+1', '-0', '1.5', '1e3', String(2 ** 53), '1'.repeat(2000)]) {
     await client.put('a', value);
     const then = [

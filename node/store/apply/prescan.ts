@@ -6,7 +6,7 @@
 
 import { flattenTxn } from '../commands/flatten-txn.ts';
 import { rangeOf } from '../commands/range-of.ts';
-import type { Command, DeleteRange, Prescan, Range, Txn } from '../commands/types.ts';
+import type { Command, DeleteRange, Failed, Increment, Prescan, Range, Txn } from '../commands/types.ts';
 import { holdsForAnyKey } from '../read/compare.ts';
 import { isStreamable } from '../read/selection.ts';
 import type { ReadSet } from './batch/read-set.ts';
@@ -18,7 +18,7 @@ import { mayMeasure, ResultBudget, rangeReadsOf } from './operations/result-budg
 const ROW_BYTES = 1 << 10;
 const MAX_SHORT_MEASURE_KEYS = 10_000;
 
-export function asTxn(command: Txn | DeleteRange): Txn {
+export function asTxn(command: Txn | DeleteRange | Increment): Txn {
   return command.kind === 'Txn' ? command : { kind: 'Txn', compares: [], success: [command], failure: [] };
 }
 
@@ -76,6 +76,11 @@ export async function prescanResult(readSet: ReadSet, txn: Txn, path: Path, isRe
   const budget = new ResultBudget(readSet, txn);
   if ((await refuse(readSet, path, budget)) === null && isResultStored) await countPastRanges(readSet, path);
   return readSet.thresholds.maxResultBytes - budget.left;
+}
+
+/** The rejection that applying the transaction to this state would give. */
+export async function prescanRefusal(readSet: ReadSet, txn: Txn): Promise<Failed | null> {
+  return refuse(readSet, await decide(readSet, txn), new ResultBudget(readSet, txn));
 }
 
 /** Whether the previous values of the deletes in all branches fit in one result. */
