@@ -409,3 +409,14 @@ test('the last backup of a restore that has ended is stopped, and the cluster re
   const plan = decide([runOf('old', verified(nowMs)), runOf('last', { dueMs: null, isLast: true, job: jobOf() })]);
   assert.deepEqual([kinds(plan), plan.summary!.failure], [['UpdateStatus last', 'GiveUp last'], undefined]);
 });
+
+test('a run that was restored unfinished waits for the cluster ID, instead of failing in the scope that it then counts for', () => {
+  const summaryOf = (status: RaftClusterStatus) => decide([], nowMs, {}, status).summary!;
+  const unknown = { hasFormed: undefined, clusterID: undefined, backup: undefined };
+  const adopted = { backup: summaryOf(unknown) };
+  const restored = runOf('saved', { stamp: stampOf(summaryOf(adopted).scope!) });
+  assert.partialDeepStrictEqual(decide([restored], nowMs, {}, unknown).steps, [
+    { status: { conditions: [{ reason: 'Waiting' }] } },
+  ]);
+  assert.deepEqual(kinds(decide([restored], nowMs, {}, adopted)), ['Start saved']);
+});

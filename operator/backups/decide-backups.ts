@@ -62,7 +62,7 @@ export function decideBackups(cluster: RaftCluster, runs: readonly BackupRun[], 
   const { scope } = before;
   const stamp = stampOf(scope);
   const lastBackup = awaitedLastBackup(cluster);
-  const updated = evaluate(runs, (run) => whyObsolete(run, stamp, lastBackup), blocker, nowMs);
+  const updated = evaluate(runs, (run) => whyObsolete(run, cluster, stamp), blocker, nowMs);
   const counts = (run: BackupRun): boolean => isCurrent(run, scope);
   const open = updated.filter(({ next }) => !isOver(next)).sort((a, b) => a.createdMs - b.createdMs);
   const isBusy = open.some(({ job }) => job !== null);
@@ -103,9 +103,10 @@ function isCurrent({ stamp, status, result, job, isRestored }: BackupRun, scope:
 }
 
 /** Why an unfinished run must make way for the next one; null if it may continue. */
-function whyObsolete(run: BackupRun, stamp: string, lastBackup: string | null): string | null {
-  if (run.isLast && run.name !== lastBackup) return 'the restore no longer waits for this backup';
-  const isOutdated = run.stamp !== null && run.stamp !== stamp;
+function whyObsolete(run: BackupRun, cluster: RaftCluster, stamp: string): string | null {
+  if (run.isLast && run.name !== awaitedLastBackup(cluster)) return 'the restore no longer waits for this backup';
+  // A RaftCluster that has lost its status can regain the run's scope, in which a failure would count.
+  const isOutdated = run.stamp !== null && run.stamp !== stamp && cluster.status.clusterID !== undefined;
   return isOutdated ? 'the destination or the cluster ID changed before the backup finished' : null;
 }
 
