@@ -1,6 +1,6 @@
 /** `quorate backup list`, as `kubectl quorate restore --list` runs it. */
 import { writeFile } from 'node:fs/promises';
-import { summarizeNamed } from '../../backup/catalog/named-backups.ts';
+import { findDoubtful, summarizeNamed } from '../../backup/catalog/named-backups.ts';
 import { BackupError } from '../../backup/error.ts';
 import { findLogWindow } from '../../backup/log/restorable-times.ts';
 import { allRecords, readTimelines, type Timeline } from '../../backup/timelines/timelines.ts';
@@ -13,15 +13,18 @@ const MAX_PROBLEM_LENGTH = 150;
 
 export async function reportRestorable(options: StoredOptions, raftCluster: string, reportFile: string): Promise<void> {
   const named = new Map<string, readonly Timeline[]>();
+  const stored = [];
   for (const catalog of await catalogs(options, retryBriefly)) {
     const timelines = await readTimelines(catalog, warn);
-    if (allRecords(timelines).some(({ raft_cluster }) => raft_cluster === raftCluster))
-      named.set(catalog.clusterId, timelines);
+    const records = allRecords(timelines);
+    stored.push({ records, unreadable: timelines.flatMap(({ unreadable }) => unreadable) });
+    if (records.some(({ raft_cluster }) => raft_cluster === raftCluster)) named.set(catalog.clusterId, timelines);
   }
   const clusters = [];
   for (const span of summarizeNamed([...named.values()].flatMap(allRecords)).clusters)
     clusters.push({ ...span, ...(await describeLog(named.get(span.cluster_id)!.at(-1)!)) });
-  await writeFile(reportFile, JSON.stringify({ clusters, omitted: named.size - clusters.length }));
+  const unreadable = findDoubtful(stored, raftCluster).length;
+  await writeFile(reportFile, JSON.stringify({ clusters, omitted: named.size - clusters.length, unreadable }));
 }
 
 /** The log of an earlier cluster may need a key that was dropped, which must not hide the other clusters. */

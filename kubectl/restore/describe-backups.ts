@@ -24,6 +24,8 @@ export const listReport = z.object({
     }),
   ),
   omitted: z.int().default(0),
+  /** The number of unreadable records that may be newer than the listed backups. */
+  unreadable: z.int().default(0),
 });
 
 export function describeDryRun({
@@ -39,10 +41,11 @@ export function describeDryRun({
 }
 
 export function describeList(
-  { clusters, omitted }: z.output<typeof listReport>,
+  { clusters, omitted, unreadable }: z.output<typeof listReport>,
   currentId: string | undefined,
 ): readonly string[] {
-  if (clusters.length === 0) return ['The destination has no backups of this RaftCluster.'];
+  const doubt = `Unreadable records that may be this RaftCluster's newest backup: ${unreadable}. List them with quorate backup list.`;
+  if (clusters.length === 0) return [unreadable === 0 ? 'The destination has no backups of this RaftCluster.' : doubt];
   const rows = clusters.map(({ cluster_id, from, until, log }) => [
     cluster_id === currentId ? `${cluster_id} (current)` : cluster_id,
     from,
@@ -54,6 +57,7 @@ export function describeList(
     ...clusters.flatMap(({ cluster_id, log_problem }) =>
       log_problem === undefined ? [] : [`The log of cluster ${cluster_id} cannot be read: ${log_problem}`],
     ),
+    ...(unreadable === 0 ? [] : [doubt]),
     ...(omitted === 0 ? [] : [`Older cluster IDs not shown: ${omitted}. List them with quorate backup list.`]),
   ];
 }

@@ -76,3 +76,11 @@ test('the list tells a cluster without a log from one whose log is unknown', () 
   const text = describeList(listReport.parse({ clusters, omitted: 2 }), 'id0').join('\n');
   assert.match(text, /id0 \(current\) .*b to c\nid1 .*-\nid2 .*unknown\n.*not shown: 2/);
 });
+
+test('the list says that there are no backups only if it has read every record', () => {
+  const textOf = (report: object): string => describeList(listReport.parse(report), 'id').join('\n');
+  assert.match(textOf({ clusters: [] }), /has no backups/);
+  assert.match(textOf({ clusters: [], unreadable: 2 }), /^Unreadable records .*: 2\./);
+  const clusters = [{ cluster_id: 'id', from: 'a', until: 'b' }];
+  assert.match(textOf({ clusters, unreadable: 1 }), /\(current\).*\nUnreadable records .*: 1\./);
+});

@@ -56,6 +56,7 @@ test('the check finds only the readable backups of its RaftCluster, and a restor
   ]);
 
   await writeFile(join(backups, cluster_id, 'snapshots', '9-20990101T000000Z.json'), 'damaged');
+  assert.equal((await reportOf('list', '--raft-cluster', 'apps/db', '--report-log')).unreadable, 1);
   const checkArguments = ['--from', backups, '--report-file', reportFile, '--raft-cluster', 'apps/db'];
   const { code, stderr } = await cluster.run(['backup', 'list', ...checkArguments]);
   assert.equal(code, 1);
