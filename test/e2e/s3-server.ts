@@ -31,6 +31,8 @@ export async function startS3Server({ kubectl, environment }: RaftClusterUnderTe
     command: ['node', '--input-type=module', '-e', program],
     readinessProbe: { tcpSocket: { port: PORT }, periodSeconds: 1 },
   };
+  // The API server refuses the pods of a new namespace until then.
+  await eventually('the default ServiceAccount', 60_000, () => kubectl.get('serviceaccount', 'default'));
   await kubectl.apply(restrictedPod({ name: 's3' }, container, { terminationGracePeriodSeconds: 1 }));
   const pod = await eventually('the S3 server', 120_000, async () => {
     const found = await kubectl.get('pod', 's3');
