@@ -1,4 +1,4 @@
-// @test {"needs": ["prometheus", "go"], "releaseOnly": true}
+// @test {"needs": ["prometheus", "go"]}
 
 /** Runs the alerts and the dashboard of etcd's monitoring mixin in a Prometheus that scrapes real members. */
 import assert from 'node:assert/strict';
