@@ -288,7 +288,14 @@ test('a file that exits with code 0 before its last test fails the run', () => {
 const FAST_FORWARD = `
   const fs = require('node:fs');
   const { setTimeout } = globalThis;
-  const whenHanging = (fire) => setInterval(() => fs.existsSync('hanging') && (fs.rmSync('hanging'), fire()), 10);
+  const { now } = Date;
+  const whenHanging = (fire) => setInterval(() => {
+    if (!fs.existsSync('hanging')) return;
+    fs.rmSync('hanging');
+    Date.now = () => now() + 120_000;
+    fire();
+    Date.now = now;
+  }, 10);
   globalThis.setTimeout = (fire, ms, ...rest) =>
     ms > 60_000 && ms <= 120_000 ? whenHanging(fire) : setTimeout(fire, ms, ...rest);`;
 

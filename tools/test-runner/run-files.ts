@@ -85,13 +85,14 @@ async function runProcess(
     signal: stuck.signal,
   });
   let unstartedFiles: readonly string[] = [];
-  using _watchdog = stopWhenStuck(stream, entry, timeoutMs, () => {
+  const stop = (): void => {
     const running = note?.killProcess();
     const file = isShared ? files.find((name) => name === running?.outermost) : files[0];
     totals.failed.push(describeHang(file ?? jobPath, running));
     if (file !== undefined) unstartedFiles = files.slice(files.indexOf(file) + 1);
     stuck.abort();
-  });
+  };
+  using _watchdog = stopWhenStuck(stream, entry, timeoutMs, stop, note?.idleMs);
   const lastOutput = new LastOutput(root);
   stream.on('test:stdout', (event) => lastOutput.add(event));
   stream.on('test:stderr', (event) => lastOutput.add(event));

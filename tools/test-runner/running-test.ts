@@ -1,5 +1,5 @@
 /** Identifies the test that a process is running, from the note that `note-running-test.cjs` keeps. */
-import { mkdtempDisposableSync, readFileSync } from 'node:fs';
+import { mkdtempDisposableSync, readFileSync, statSync } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 
@@ -12,6 +12,9 @@ export class RunningTestNote implements Disposable {
 
   readonly execArgv: readonly string[] = [`--require=${path.join(import.meta.dirname, 'note-running-test.cjs')}`];
   readonly variables: NodeJS.ProcessEnv = { TEST_NOTE_FILE: this.#file };
+
+  /** The time since the last test started. */
+  readonly idleMs = (): number => Date.now() - statSync(this.#file).mtimeMs;
 
   /** Node's test runner sends only SIGTERM, which a member that runs inside a test would handle. */
   killProcess(): RunningTest {

@@ -44,3 +44,14 @@ test('an event after the end of a run stops nothing', (t) => {
   t.mock.timers.tick(LONG_TIMEOUT_MS);
   assert.equal(stop.mock.callCount(), 0);
 });
+
+test('a process that starts tests without sending events is stopped only after its last one has had its time', (t) => {
+  t.mock.timers.enable({ apis: ['setTimeout', 'Date'] });
+  const stop = t.mock.fn();
+  const lastStartMs = SHORT_TIMEOUT_MS - 1_000;
+  stopWhenStuck(new EventEmitter(), 'a.test.ts', SHORT_TIMEOUT_MS, stop, () => Date.now() - lastStartMs);
+  t.mock.timers.tick(SHORT_TIMEOUT_MS);
+  assert.equal(stop.mock.callCount(), 0);
+  t.mock.timers.tick(lastStartMs);
+  assert.equal(stop.mock.callCount(), 1);
+});

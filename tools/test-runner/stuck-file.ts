@@ -8,16 +8,30 @@ export const LONG_TIMEOUT_MS: number = 60 * 60_000;
 
 type TestEvent = { readonly name: string; readonly nesting: number };
 
-/** Calls `stop` if no test starts or ends in time. The wait is short if a test has failed and none is running. */
-export function stopWhenStuck(events: EventEmitter, file: string, timeoutMs: number, stop: () => void): Disposable {
+/**
+ * Calls `stop` if no test starts or ends in time. The wait is short if a test has failed and none is running.
+ * @param idleMs the time since a test started, by another source. Tests that never yield to the event loop send no events.
+ */
+export function stopWhenStuck(
+  events: EventEmitter,
+  file: string,
+  timeoutMs: number,
+  stop: () => void,
+  idleMs: () => number = () => Number.POSITIVE_INFINITY,
+): Disposable {
   let hasFailed = false;
   let runningCount = 0;
-  let timer = setTimeout(stop, timeoutMs).unref();
+  const expire = (): void => {
+    const remainingMs = timeoutMs - idleMs();
+    if (remainingMs > 0) timer = setTimeout(expire, remainingMs).unref();
+    else stop();
+  };
+  let timer = setTimeout(expire, timeoutMs).unref();
   const update = ({ name, nesting }: TestEvent, change: number): void => {
     // Node's test runner reports the file itself as a test.
     if (name !== file && nesting === 0) runningCount += change;
     clearTimeout(timer);
-    timer = setTimeout(stop, hasFailed && runningCount === 0 ? SHORT_TIMEOUT_MS : timeoutMs).unref();
+    timer = setTimeout(expire, hasFailed && runningCount === 0 ? SHORT_TIMEOUT_MS : timeoutMs).unref();
   };
   const listeners = Object.entries({
     'test:dequeue': (event: TestEvent) => update(event, 1),
