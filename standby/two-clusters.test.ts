@@ -10,6 +10,7 @@ import { operation } from '../client/keys/transaction.ts';
 import { startTestEtcd } from '../node/etcd/testing/start-test-etcd.ts';
 import { errorOf, startTestApi } from '../node/http-api/testing/start-test-api.ts';
 import { changeAuth, ENABLE, rootUser } from '../node/server/testing/test-users.ts';
+import { until } from '../test/harness/until.ts';
 import { clusterIdOf } from './cluster.ts';
 
 const OTHER = '00000000000000c2';
@@ -127,4 +128,39 @@ test('a promoted cluster returns the stored response to a retry, and applies no 
 
   await changeAuth(standby.member, ...rootUser('root'), ENABLE);
   assert.equal((await errorOf(await standby.put('/v1/kv/k?prev=true', 'v', RETRY))).code, 'unauthenticated');
+});
+
+/** Watches `k`, and fences the source. Resolves when only the watch that allows a standby is left there. */
+async function fenceDuringWatch(t: TestContext, source: Awaited<ReturnType<typeof startTestApi>>, others: string[]) {
+  const admin = createClient({ endpoints: [source.url] });
+  const watch = createClient({ endpoints: [source.url, ...others] }).watch({ key: 'k', signal: t.signal });
+  const staying = createClient({ endpoints: [source.url], allowStandby: true }).watch({ key: 'k', signal: t.signal });
+  await Promise.all([watch.start(), staying.start()]);
+  const values: string[] = [];
+  void (async () => {
+    for await (const { events } of watch) values.push(events[0]!.item.value);
+  })();
+  await admin.put('k', 'copied');
+  await admin.changeReplication({ kind: 'Fence', cluster: await clusterIdOf(admin), successor: OTHER, attempt: 1 });
+  await until(() => source.member.watchesOpen === 1);
+  return { admin, values };
+}
+
+test('an open watch moves from a fenced source to the primary, without a gap', async (t) => {
+  const [source, primary] = [await startTestApi(t), await startTestApi(t)];
+  const writer = createClient({ endpoints: [primary.url] });
+  for (const value of ['copied', 'new']) await writer.put('k', value);
+  const { values } = await fenceDuringWatch(t, source, [primary.url]);
+  await until(() => values.length === 2);
+  assert.deepEqual(values, ['copied', 'new']);
+});
+
+test('an open watch survives an aborted switchover', async (t) => {
+  const source = await startTestApi(t);
+  const { admin, values } = await fenceDuringWatch(t, source, []);
+  await until(() => source.observed.filter((request) => request.includes('/v1/watch')).length > 3);
+  await admin.changeReplication({ kind: 'Unfence', successor: OTHER, attempt: 1 });
+  await admin.put('k', 'new');
+  await until(() => values.length === 2);
+  assert.deepEqual(values, ['copied', 'new']);
 });

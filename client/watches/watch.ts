@@ -8,6 +8,7 @@ import type { ApiWatchEvents, ApiWatchProgress } from '../api/watches.ts';
 import { abortSignal, checkOptions, flag, type Kinds, textOrBytes, wholeNumber } from '../arguments.ts';
 import { setParameter } from '../bytes.ts';
 import { type Caller, IS_ESTABLISHED } from '../calls/caller.ts';
+import { isNotPrimary } from '../calls/primary.ts';
 import { isOutage, isTokenRefused, isTransientError } from '../calls/retry.ts';
 import { errorFromResponse, HistoryChangedError } from '../errors.ts';
 import { KeyValue } from '../keys/key-value.ts';
@@ -284,8 +285,8 @@ export class Watch implements AsyncIterable<WatchBatch> {
     if (event.event === 'failure') {
       const error = errorFromResponse(0, JSON.parse(event.data), 'the watch');
       // Reconnect if the token was rejected. Reconnecting gets a new token, and throws if that one is rejected too.
-      // Likewise, it throws `replaced` unless another endpoint belongs to the successor.
-      if (!isTransientError(error) && !isTokenRefused(error) && error.code !== 'replaced') throw error;
+      // It also finds the primary, or waits for one. It throws `replaced` if every cluster is replaced.
+      if (!isTransientError(error) && !isTokenRefused(error) && !isNotPrimary(error)) throw error;
       return this.#pause(signal);
     }
     this.#connection.onStreaming?.(true);

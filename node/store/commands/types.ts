@@ -518,6 +518,8 @@ export type WatchOptions = Keys & {
   readonly skipDeletes?: boolean;
   /** Whether a batch may hold several revisions while the watch catches up. Its `revision` is then the last one. */
   readonly mergesRevisions?: boolean;
+  /** Whether the watch ends once its cluster is a standby or fenced. */
+  readonly needsPrimary?: boolean;
   /** Limits the memory and CPU time of the watch. Every watch of a client needs one. */
   readonly account?: WatchAccount;
   /** Called before each batch is delivered. If it throws, the consumer gets the error instead of the batch. */

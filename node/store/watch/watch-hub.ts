@@ -251,8 +251,9 @@ export class WatchHub implements WatchedStore, ReadStore {
     this.#farReader.forget(watcher);
   }
 
-  failAll(error: Error): void {
+  fail(error: Error, which: 'All' | 'NeedingPrimary'): void {
     for (const watcher of this.#all) {
+      if (which === 'NeedingPrimary' && !watcher.needsPrimary) continue;
       this.#leaveReaders(watcher);
       watcher.fail(error);
     }

@@ -88,6 +88,10 @@ export class Watcher implements Watch, AccountedWatch {
     return this.#account?.client ?? INTERNAL;
   }
 
+  get needsPrimary(): boolean {
+    return this.#options.needsPrimary === true;
+  }
+
   get queuedBytes(): number {
     return this.#queue.memoryBytes;
   }
