@@ -71,13 +71,13 @@ export async function* unpack(
 }
 
 /**
- * Reads only the object's header.
+ * Reads only the object's header. Returns null if the object is not encrypted.
  * @throws BackupError like `unpack`
  */
-export async function isEncrypted(object: AsyncIterable<Uint8Array>): Promise<boolean> {
+export async function readKeyId(object: AsyncIterable<Uint8Array>): Promise<string | null> {
   const pieces = object[Symbol.asyncIterator]();
   try {
-    return (await readHeader(pieces)).header.encryption !== undefined;
+    return (await readHeader(pieces)).header.encryption?.key_id ?? null;
   } finally {
     await pieces.return?.();
   }

@@ -90,7 +90,7 @@ export async function* decrypt(
 }
 
 /** Identifies a key without revealing it. */
-function keyId(key: Buffer): string {
+export function keyId(key: Buffer): string {
   return derived(key, Buffer.alloc(0), 'key id', 8).toString('hex');
 }
 

@@ -1,4 +1,5 @@
 /** A session archives one member's log to the timeline that the member continues, until the stream ends. */
+import { isDeepStrictEqual } from 'node:util';
 import type { Entry } from '../../node/raft/types.ts';
 import { lastWriter } from '../../node/store/cluster/index.ts';
 import type { KeySource } from '../archive/encryption.ts';
@@ -9,7 +10,7 @@ import { firstBefore, lastAfter, lastOf, type Span } from '../catalog/spans.ts';
 import type { Destination } from '../destination/types.ts';
 import { BackupError } from '../error.ts';
 import type { Retrier } from '../retrier.ts';
-import { assertMayWrite, findBackupThatNeedsKey } from '../snapshots/encrypted-backups.ts';
+import { assertMayWrite, findBackupThatNeedsKey, findMissingKey } from '../snapshots/encrypted-backups.ts';
 import { assignTimeline, knownStates } from '../timelines/assign.ts';
 import { readTimelines, startTimeline, type Timeline, timelineNumbers } from '../timelines/timelines.ts';
 import { archiveEntries } from './archive-entries.ts';
@@ -50,8 +51,10 @@ export class ArchiveSessions {
   #wanted: Wanted | null = null;
   /** The base backups that have completed since the session read the catalog. */
   #newBackups: BackupRecord[] = [];
-  /** Whether the current session must end, because the cluster may belong to another timeline. */
+  /** Whether the current session must end, because the keys have changed, or the timeline may have. */
   #isOutdated = false;
+  /** Whether the key of the newest backup has left the key file during this session. */
+  #hasLostKey = false;
   /** The directory of a timeline to which a clone of the cluster has written. */
   #contested: string | null = null;
 
@@ -89,6 +92,7 @@ export class ArchiveSessions {
   async #runOn(cluster: Catalog, number: number | null, rejected: Set<number>): Promise<number | null> {
     const { client, signal, onMessage } = this.#options;
     this.#isOutdated = false;
+    this.#hasLostKey = false;
     this.#newBackups = [];
     const timelines = await readTimelines(cluster);
     const timeline = timelines.find(({ catalog }) => catalog.timeline === number) ?? timelines.at(-1)!;
@@ -131,11 +135,15 @@ export class ArchiveSessions {
     const { log } = session;
     let writer = await writerBefore(session);
     onMessage(`archiving the log of cluster ${catalog.clusterId} after entry ${log.after}`);
-    this.#ensureBaseBackup(session);
+    await this.#ensureBaseBackup(session);
     await archiveEntries(this.#untilOutdated(session), {
       add: async (entries) => {
-        const store = async (): Promise<boolean> =>
-          new ArchivedLog(catalog.withKeys(await readKeys())).add(entries, writer);
+        const store = async (): Promise<boolean> => {
+          const keys = await readKeys();
+          // The next session checks the base backup's key. It cannot start earlier, because it reads the last object.
+          this.#isOutdated ||= !isDeepStrictEqual(keys, catalog.keys);
+          return new ArchivedLog(catalog.withKeys(keys)).add(entries, writer);
+        };
         // Hold received entries until the store accepts them, because the member may truncate them soon.
         if (!(await retrier.until(store))) {
           this.#contested = catalog.directory;
@@ -152,26 +160,44 @@ export class ArchiveSessions {
     });
   }
 
-  #ensureBaseBackup({ timelines, timeline, spans, log }: Session): void {
+  async #ensureBaseBackup({ timelines, timeline, spans, log }: Session): Promise<void> {
     const { beginBackup, onMessage, onTimeline } = this.#options;
     const { catalog, records } = timeline;
+    const lacksKey = await this.#reportMissingKey(catalog, records);
     // The backup only has to reach the end of the gap in the archive. If it had to reach the latest archived entry,
-    // each reconnect during the backup would raise the target and trigger another backup.
-    const wanted = { timeline: catalog.timeline, index: firstBefore(spans, log.after) - 1 };
+    // each reconnect during the backup would raise the target and trigger another backup. But the entries up to here may
+    // need a missing key too.
+    const wanted = { timeline: catalog.timeline, index: lacksKey ? log.after : firstBefore(spans, log.after) - 1 };
     const isLive = timeline === timelines.at(-1);
-    const added = this.#newBackups.filter(
-      (backup) => backup.cluster_id === catalog.clusterId && backup.timeline === catalog.timeline,
-    );
-    const base = isLive ? [...records, ...added].find(({ index }) => index >= wanted.index) : undefined;
+    const listAdded = (): BackupRecord[] =>
+      this.#newBackups.filter(
+        (backup) => backup.cluster_id === catalog.clusterId && backup.timeline === catalog.timeline,
+      );
+    const covers = ({ index }: BackupRecord): boolean => index >= wanted.index;
+    const stored = lacksKey ? undefined : await findFirstWithKey(catalog, records.filter(covers));
+    const base = isLive ? (stored ?? listAdded().find(covers)) : undefined;
     onTimeline?.({ number: catalog.timeline, every_revision_since: base?.taken_at ?? null });
     this.#wanted = base === undefined ? wanted : null;
     if (base !== undefined) return;
-    onMessage(
-      isLive
-        ? `taking a base backup, because no backup covers the writes after entry ${lastAfter(spans, records.at(-1)?.index ?? 0)}`
-        : `taking a base backup, to make timeline ${catalog.timeline} the live timeline again`,
-    );
+    if (!isLive) onMessage(`taking a base backup, to make timeline ${catalog.timeline} the live timeline again`);
+    else if (lacksKey) onMessage('taking a base backup with the current key');
+    else {
+      const after = lastAfter(spans, records.at(-1)?.index ?? 0);
+      onMessage(`taking a base backup, because no backup covers the writes after entry ${after}`);
+    }
     beginBackup(wanted);
+  }
+
+  /** Returns whether the catalog's keys lack that of the newest backup. */
+  async #reportMissingKey(catalog: Catalog, records: readonly BackupRecord[]): Promise<boolean> {
+    const newest = records.at(-1);
+    const missing = newest === undefined ? null : await findMissingKey(catalog, newest);
+    if (missing === null) return false;
+    this.#options.onMessage(
+      `the key file lacks key ${missing}, so backup ${newest?.id} cannot be restored: add that key again, after the first line`,
+      'warn',
+    );
+    return true;
   }
 
   async *#untilOutdated(session: Session): AsyncGenerator<readonly Entry[]> {
@@ -187,11 +213,26 @@ export class ArchiveSessions {
     }
   }
 
+  /**
+   * An idle cluster writes no object that would end the session, so this reports a replaced key. The backup waits for
+   * the next write, because it must read the last object of the log. Returns true when a reported key is back.
+   */
+  async #haveKeysRecovered(catalog: Catalog): Promise<boolean> {
+    const keys = await this.#options.readKeys();
+    const isChanged = !isDeepStrictEqual(keys, catalog.keys);
+    if (!isChanged || !(await this.#reportMissingKey(catalog.withKeys(keys), await catalog.records())))
+      return this.#hasLostKey;
+    this.#hasLostKey = true;
+    this.#options.onTimeline?.({ number: catalog.timeline, every_revision_since: null });
+    return false;
+  }
+
   async #hasDestinationChanged({ timelines, timeline: { catalog } }: Session): Promise<boolean> {
     // Scheduled backups get a new key at their next start, but this process would keep writing plain text.
     if ((await findBackupThatNeedsKey(catalog.destination, catalog.keys)) !== null) return true;
     const known = new Set(timelines.map((one) => one.catalog.timeline));
     if ((await timelineNumbers(catalog)).some((number) => !known.has(number))) return true;
+    if (await this.#haveKeysRecovered(catalog)) return true;
     // The log is useless once its last base backup has expired. The next session takes a new one.
     return this.#wanted === null && (await catalog.ids()).length === 0;
   }
@@ -204,4 +245,9 @@ async function writerBefore({ timeline: { catalog, records }, spans, log }: Sess
   if (writer !== null) return writer;
   const [archived] = await new ArchivedLog(catalog).newestThrough(log.after, spans);
   return archived?.entry.index === log.after ? archived.writer : null;
+}
+
+async function findFirstWithKey(catalog: Catalog, records: readonly BackupRecord[]): Promise<BackupRecord | undefined> {
+  for (const record of records) if ((await findMissingKey(catalog, record)) === null) return record;
+  return undefined;
 }

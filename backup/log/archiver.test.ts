@@ -1,7 +1,9 @@
 // @test {"suite": "integration"}
 
 import assert from 'node:assert/strict';
+import { Readable } from 'node:stream';
 import { type TestContext, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { ApiCluster } from '../../client/api/membership.ts';
 import type { ApiStatus } from '../../client/api/status.ts';
 import { QuorateError } from '../../client/errors.ts';
@@ -9,6 +11,7 @@ import { encodeLogChunk } from '../../node/data-directory/log/chunk-codec.ts';
 import { type Entry, EntryKind } from '../../node/raft/types.ts';
 import { spinUntil } from '../../test/harness/spin-until.ts';
 import { createTestDirectory } from '../../test/harness/temporary-directory.ts';
+import { pack } from '../archive/archive.ts';
 import { ArchivedLog } from '../catalog/archived-log.ts';
 import { Catalog } from '../catalog/catalog.ts';
 import { compared } from '../catalog/testing/records.ts';
@@ -21,10 +24,10 @@ const clusterId = 'c1';
 const entry = (index: number): Entry => ({ index, term: 1, kind: EntryKind.Normal, data: Buffer.from(`${index}`) });
 
 /**
- * A fake member with the entries `first` through `last`. It ends its stream after each response, and can be
- * unavailable.
+ * A fake member with the entries `first` through `last`. By default, it ends its stream after each response.
+ * It can be unavailable.
  */
-type Member = { first: number; last: number; isUnavailable?: true };
+type Member = { first: number; last: number; isUnavailable?: true; staysConnected?: true };
 
 async function start(t: TestContext, members: Readonly<Record<string, Member>>) {
   const directory = createTestDirectory(t);
@@ -68,7 +71,7 @@ async function start(t: TestContext, members: Readonly<Record<string, Member>>) 
       log: async (from: number, { timeoutMs = Number.POSITIVE_INFINITY } = {}) => {
         await hooks.beforeConnect();
         asked.push(`${endpoint} from ${from}`);
-        const { first, last, isUnavailable } = members[endpoint]!;
+        const { first, last, isUnavailable, staysConnected } = members[endpoint]!;
         if (isUnavailable) {
           assert.ok(timeoutMs <= 5000, 'the others would cut their log meanwhile');
           throw new QuorateError('unreachable', 'connection refused');
@@ -81,6 +84,7 @@ async function start(t: TestContext, members: Readonly<Record<string, Member>>) 
             openStreams++;
             try {
               yield encodeLogChunk(entries, 1);
+              while (staysConnected && !ending.signal.aborted) yield await sleep(10, encodeLogChunk([], 1));
             } finally {
               openStreams--;
             }
@@ -94,7 +98,7 @@ async function start(t: TestContext, members: Readonly<Record<string, Member>>) 
     const following = archiveLog({
       client,
       destination: unhealthy,
-      readKeys: async () => keys,
+      readKeys: async () => [...keys],
       takeBackup,
       onMessage: (line) => void messages.push(line),
       onProblem: (_task, problem) => {
@@ -109,6 +113,7 @@ async function start(t: TestContext, members: Readonly<Record<string, Member>>) 
     assert.equal(openStreams, 0);
   };
   return {
+    keys,
     catalog,
     archive,
     asked,
@@ -277,3 +282,24 @@ test('a base backup that completes while the archiver reconnects is not taken ag
   await followUntil(async () => messages.filter((line) => line.startsWith('archiving the log')).length > 1);
   assert.equal(takeBackup.mock.callCount(), 1);
 });
+
+for (const [change, backupCount] of [
+  ['replaces', 1],
+  ['adds', 0],
+] as const) {
+  test(`takes ${backupCount} base backups when the user ${change} a key during a session`, async (t) => {
+    const members = { a: { first: 1, last: 4, staysConnected: true } } as const;
+    const { keys, catalog, hooks, messages, recoverableSince, takeBackup, followUntil } = await start(t, members);
+    const base = compared({ cluster_id: clusterId, revision: 3, index: 3, taken_at: '2026-01-01T00:00:00.000Z' });
+    await catalog.destination.create(catalog.snapshotName(base.id), pack(Readable.from([Buffer.from('state')]), keys));
+    await catalog.add(base);
+    const changed = [Buffer.alloc(32, 8), ...(change === 'adds' ? keys : [])];
+    hooks.beforeConnect = async () => void keys.splice(0, keys.length, ...changed);
+    await followUntil(
+      async () =>
+        recoverableSince.size === 1 + 2 * backupCount && messages.some((text) => text.endsWith('after entry 4')),
+    );
+    assert.equal(takeBackup.mock.callCount(), backupCount);
+    assert.equal(messages.filter((text) => /lacks key [0-9a-f]{16}/.test(text)).length, backupCount);
+  });
+}

@@ -1,6 +1,6 @@
 /** Finds out which backups are encrypted, and keeps plain text out of a destination that uses encryption. */
-import { isEncrypted } from '../archive/archive.ts';
-import type { ArchiveKeys } from '../archive/encryption.ts';
+import { readKeyId } from '../archive/archive.ts';
+import { type ArchiveKeys, keyId } from '../archive/encryption.ts';
 import { takenAtOf } from '../catalog/backup-id.ts';
 import { Catalog, clustersAt } from '../catalog/catalog.ts';
 import type { BackupRecord } from '../catalog/record.ts';
@@ -40,6 +40,13 @@ export async function findBackupThatNeedsKey(
   return null;
 }
 
+/** The ID of the backup's key, if the catalog's keys lack it. Null also if the snapshot cannot be read. */
+export async function findMissingKey(catalog: Catalog, { id, encrypted }: BackupRecord): Promise<string | null> {
+  if (encrypted === false) return null;
+  const needed = await unlessUnreadable(readKeyId(catalog.destination.read(catalog.snapshotName(id))));
+  return catalog.keys.some((key) => keyId(key) === needed) ? null : needed;
+}
+
 /** Adds the field `encrypted` to a record that lacks it, unless the snapshot cannot be read. */
 export async function withEncrypted(catalog: Catalog, record: BackupRecord): Promise<BackupRecord> {
   const encrypted = record.encrypted ?? (await readEncrypted(catalog, record.id));
@@ -63,7 +70,7 @@ async function backupsOf(cluster: Catalog): Promise<readonly StoredBackup[]> {
 }
 
 function readEncrypted(catalog: Catalog, id: string): Promise<boolean | null> {
-  return unlessUnreadable(isEncrypted(catalog.destination.read(catalog.snapshotName(id))));
+  return unlessUnreadable(readKeyId(catalog.destination.read(catalog.snapshotName(id))).then((key) => key !== null));
 }
 
 /** A damaged, archived or forbidden object must not prevent new backups. After an outage, the check is repeated. */
