@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import type { Container } from '../../kube/kinds.ts';
-import { findCertificateSetting } from './etcd-client-certificates.ts';
+import { findCertificateSetting, findHiddenSettings } from './etcd-client-certificates.ts';
 
 const find = (etcd: Omit<Container, 'name'>) => findCertificateSetting([{ name: 'proxy' }, { name: 'etcd', ...etcd }]);
 const script = (text: string) => ({ command: ['sh', '-c', text] });
@@ -27,4 +27,12 @@ test('peer certificates, server certificates and disabled settings require none'
     variable('ETCD_TRUSTED_CA_FILE', ''),
   ])
     assert.equal(find(etcd), null, JSON.stringify(etcd));
+});
+
+test('envFrom and a configuration file can hide the requirement', () => {
+  const findHidden = (etcd: Omit<Container, 'name'>) => findHiddenSettings([{ name: 'etcd', ...etcd }]);
+  assert.equal(findHidden({ envFrom: [{ configMapRef: { name: 'etcd' } }] }), 'envFrom');
+  assert.equal(findHidden(script('exec etcd --config-file /etc/etcd.yaml')), '--config-file');
+  assert.equal(findHidden(variable('ETCD_CONFIG_FILE', '/etc/etcd.yaml')), 'ETCD_CONFIG_FILE');
+  assert.equal(findHidden({ envFrom: [], ...variable('ETCD_CONFIG_FILE', '') }), null);
 });

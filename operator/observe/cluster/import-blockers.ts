@@ -9,7 +9,7 @@ import type { RaftCluster } from '../../api/types.ts';
 import { podDisruptionBudgetKind, podKind, type StatefulSet, serviceKind, statefulSetKind } from '../../kube/kinds.ts';
 import type { Kind, KubeObject } from '../../kube/types.ts';
 import type { Source } from '../source.ts';
-import { findCertificateSetting } from './etcd-client-certificates.ts';
+import { findCertificateSetting, findHiddenSettings } from './etcd-client-certificates.ts';
 
 const CLIENT_AUTH_USAGE = '1.3.6.1.5.5.7.3.2';
 
@@ -54,11 +54,21 @@ async function statefulSetBlockers(cluster: RaftCluster, source: Source): Promis
   const set = (await source.unlabelled(statefulSetKind, { namespace, name })) as StatefulSet | null;
   if (!isForeign(set, cluster)) return [];
   const exists = `StatefulSet ${name} still exists: check that its persistentVolumeClaimRetentionPolicy is Retain, and delete it`;
-  const setting = findCertificateSetting(set.spec?.template.spec?.containers ?? []);
-  if (setting === null || cluster.spec.tls.client.clientCertificates === 'Required') return [exists];
+  if (cluster.spec.tls.client.clientCertificates === 'Required') return [exists];
+  const containers = set.spec?.template.spec?.containers ?? [];
+  const advice = 'before you delete the StatefulSet, set spec.tls.client.clientCertificates to Required';
+  const setting = findCertificateSetting(containers);
+  if (setting !== null) {
+    return [
+      `etcd requires client certificates (${setting}), but this RaftCluster would admit clients without one: ${advice}`,
+      exists,
+    ];
+  }
+  // This blocker ends with the StatefulSet, so it delays no takeover.
+  const hidden = findHiddenSettings(containers);
+  if (hidden === null) return [exists];
   return [
-    `etcd requires client certificates (${setting}), but this RaftCluster would admit clients without one: before ` +
-      'you delete the StatefulSet, set spec.tls.client.clientCertificates to Required',
+    `the operator cannot read etcd's settings from ${hidden}. If they require client certificates: ${advice}`,
     exists,
   ];
 }
