@@ -5,7 +5,8 @@
  *     node examples/job-queue.ts add one two three
  *
  * A job is the key `ID/job`, which stays until the job is done. A worker claims it by writing `ID/claim` with its lease.
- * If the worker crashes, the claim expires, and the job is first in line again.
+ * If the worker crashes, the claim expires, and the job is first in line again. A job that throws moves to
+ * `NAME/failed/ID`, because it would otherwise stay first in line, and stop the queue.
  *
  * With eight workers and any backlog, a job costs about four requests: two to add it, and two to find and claim it. The
  * claim also removes the worker's previous job. In an empty queue, a new job wakes every idle worker.
@@ -26,7 +27,7 @@ import { endpoints } from './endpoints.ts';
 /** `id` is the same for every run of a job. Use it to make the job's effects idempotent. */
 export type Job = { readonly id: string; readonly payload: string };
 
-/** A job that throws ends its worker, and runs again on another. @param lost aborts if another worker may have the job */
+/** Retry transient errors here: a job that throws does not run again. @param lost aborts if another worker may have the job */
 export type Handler = (job: Job, lost: AbortSignal) => Promise<void> | void;
 
 /** The first jobs that were unclaimed at a revision. */
@@ -42,11 +43,13 @@ const HEAD_LIFETIME_MS = 1000;
 export class JobQueue {
   readonly #client: Client;
   readonly #prefix: string;
+  readonly #failedPrefix: string;
   readonly #sequenceKey: string;
 
   constructor(client: Client, name: string) {
     this.#client = client;
     this.#prefix = `${name}/jobs/`;
+    this.#failedPrefix = `${name}/failed/`;
     this.#sequenceKey = `${name}/sequence`;
   }
 
@@ -72,7 +75,7 @@ export class JobQueue {
         const job: Job | null = await this.#removeAndClaim(done, head.ids.slice(0, CANDIDATES), lease.id);
         // Other workers have the candidates before this job.
         head.ids.splice(0, job === null ? CANDIDATES : head.ids.indexOf(job.id) + 1);
-        if (job !== null) await handle(job, lease.lost);
+        if (job !== null) await this.#run(job, handle, lease);
         else if (isIdle) await this.#waitForJob(head.revision, AbortSignal.any([stop, lease.lost]));
         done = job;
       }
@@ -82,6 +85,20 @@ export class JobQueue {
     } finally {
       // If this fails, the lease expires.
       await lease.release().catch(() => undefined);
+    }
+  }
+
+  async #run(job: Job, handle: Handler, lease: { readonly id: string; readonly lost: AbortSignal }): Promise<void> {
+    try {
+      await handle(job, lease.lost);
+    } catch (error) {
+      // Without the claim, the job belongs to the next worker.
+      const { succeeded } = await this.#client.txn({
+        if: [{ key: this.#claimKey(job.id), lease: lease.id }],
+        then: [operation.put(`${this.#failedPrefix}${job.id}`, job.payload)],
+      });
+      if (!succeeded) throw error;
+      console.error(`job ${job.id} failed:`, error);
     }
   }
 

@@ -41,6 +41,7 @@ for (const backlog of [0, 2000]) {
     // A worker's start and end take a few more.
     const requestCount = api.observed.filter((request) => !request.includes('/leases')).length;
     assert.ok(requestCount <= 2 * payloads.size + 8 * 4, `${requestCount} requests`);
+    assert.equal(await client.count({ prefix: 'q/failed/' }), 0);
     assert.equal(await client.count({ prefix: 'q/jobs/' }), 100 + backlog - payloads.size);
 
     const claimed: (string | undefined)[] = [];
@@ -75,16 +76,28 @@ test('an idle worker takes a new job, and the job of a worker whose lease has en
   await Promise.allSettled([first, second]);
 });
 
-test('a job that throws runs again before later jobs, and the job before it does not', async (t) => {
-  const { queue, work, stop } = await start(t);
+test('a job that throws is set aside, and its worker continues', async (t) => {
+  const { client, queue, work, stop } = await start(t);
+  const logged = t.mock.method(console, 'error', () => {});
   await queue().add('a', 'b', 'c');
-  await assert.rejects(
-    work(({ payload }) => assert.notEqual(payload, 'b')),
-    assert.AssertionError,
-  );
   const runs: string[] = [];
   await work(({ payload }) => {
-    if (runs.push(payload) === 2) stop.abort();
+    if (runs.push(payload) === 3) stop.abort();
+    assert.notEqual(payload, 'b');
   });
-  assert.deepEqual(runs, ['b', 'c']);
+  assert.deepEqual(runs, ['a', 'b', 'c']);
+  const left = await Array.fromAsync(client.range({ prefix: 'q/failed/' }), ({ value }) => value);
+  assert.deepEqual([left, await client.count({ prefix: 'q/jobs/' }), logged.mock.callCount()], [['b'], 0, 1]);
+});
+
+test('a job that throws because its claim was lost stays in the queue', async (t) => {
+  const { client, queue, work } = await start(t);
+  await queue().add('a');
+  await assert.rejects(
+    work(async () => {
+      await client.revokeLease((await client.leases())[0]!.id);
+      throw new Error('interrupted');
+    }),
+  );
+  assert.deepEqual([await client.count({ prefix: 'q/jobs/' }), await client.count({ prefix: 'q/failed/' })], [1, 0]);
 });
