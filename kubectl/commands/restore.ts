@@ -145,9 +145,9 @@ async function requestAndReport(
     shown.add(line);
   };
   const end = await untilInterrupted(async (signal) => {
-    for await (const [restore, now] of requestRestore(kubernetes.api, cluster, annotation, () =>
-      sleep(POLL_MS, undefined, { signal }),
-    )) {
+    const pause = () => sleep(POLL_MS, undefined, { signal });
+    const onUnavailable = (cause: string) => show(`Waiting for the API server: ${cause}`);
+    for await (const [restore, now] of requestRestore(kubernetes.api, cluster, annotation, pause, onUnavailable)) {
       if (restore.step === 'Failed') throw new UserError(describeStep(restore));
       show(describeStep(restore));
       for (const line of listWaits(now)) show(line);

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { annotations } from '../../operator/api/names.ts';
 import { requestDigest } from '../../operator/api/restore-request.ts';
+import { KubeError } from '../../operator/kube/errors.ts';
 import type { KubeApi } from '../../operator/kube/types.ts';
 import { clusterOf } from '../../operator/status/testing/healthy.ts';
 import { requestRestore } from './request-restore.ts';
@@ -19,7 +20,8 @@ async function follow(status: object) {
   let reports = 0;
   let problem = '';
   try {
-    for await (const _ of requestRestore(api, cluster, 'request', async () => {})) if (++reports === 200) break;
+    for await (const _ of requestRestore(api, cluster, 'request', async () => {}, assert.fail))
+      if (++reports === 200) break;
   } catch (error) {
     problem = (error as Error).message;
   }
@@ -35,4 +37,17 @@ test('a request that the operator ignores is withdrawn, so that it cannot act la
 test('a restore that has started may take any time', async () => {
   const restore = { request: requestDigest('request'), step: 'Verifying' };
   assert.deepEqual(await follow({ restore }), { reports: 200, problem: '', annotation: 'request' });
+});
+
+test('an unreachable API server is shown', async () => {
+  const get = () => Promise.reject(new KubeError('Unreachable', 'connection refused'));
+  const api = { get, patch: async () => {} } as unknown as KubeApi;
+  const causes: string[] = [];
+  let polls = 0;
+  const pause = async () => assert.ok(polls++ === 0, 'interrupted');
+  await assert.rejects(
+    requestRestore(api, clusterOf(), 'request', pause, (cause) => causes.push(cause)).next(),
+    /interrupted/,
+  );
+  assert.deepEqual(causes, ['connection refused']);
 });

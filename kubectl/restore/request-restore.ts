@@ -6,7 +6,7 @@ import type { RaftCluster } from '../../operator/api/types.ts';
 import type { KubeApi } from '../../operator/kube/types.ts';
 import { raftClusterKind, readCluster } from '../../operator/observe/cluster-kind.ts';
 import { UserError } from '../../platform/text/user-error.ts';
-import { ignoreTransient } from '../access/transient-errors.ts';
+import { isTransient } from '../access/transient-errors.ts';
 
 /** At one poll per second, this outlasts a failover of the operator. */
 const MAX_UNANSWERED_POLLS = 90;
@@ -22,6 +22,7 @@ export async function* requestRestore(
   { metadata: { namespace, name, uid } }: RaftCluster,
   annotation: string,
   pause: () => Promise<void>,
+  onUnavailable: (cause: string) => void,
 ): AsyncGenerator<readonly [RestoreStatus, RaftCluster], void> {
   const annotate = (value: string | null): Promise<unknown> =>
     api.patch(
@@ -33,7 +34,10 @@ export async function* requestRestore(
   await annotate(annotation);
   for (let unanswered = 0; unanswered < MAX_UNANSWERED_POLLS;) {
     await pause();
-    const object = await api.get(raftClusterKind, { namespace, name }).catch(ignoreTransient);
+    const object = await api.get(raftClusterKind, { namespace, name }).catch((error: unknown) => {
+      if (!isTransient(error)) throw error;
+      onUnavailable(error.message);
+    });
     if (object === undefined) continue;
     if (object?.metadata.uid !== uid) throw new UserError(`RaftCluster ${name} was deleted`);
     const restore = object.status?.restore;

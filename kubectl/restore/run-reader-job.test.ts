@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { labels } from '../../operator/api/names.ts';
+import { KubeError } from '../../operator/kube/errors.ts';
 import { dryRunJob } from '../../operator/resources/backup-reader-job.ts';
 import { clusterOf } from '../../operator/status/testing/healthy.ts';
 import { describeDryRun, describeList, dryRunReport, listReport } from './describe-backups.ts';
@@ -24,6 +25,7 @@ async function run(...statuses: readonly (object | null)[]): Promise<{ outcome: 
     delete: async () => void writes.push('delete'),
     list: async ({ kind }: { kind: string }) => {
       const status = statuses[Math.min(poll, statuses.length - 1)];
+      if (status instanceof KubeError) throw status;
       if (kind === 'Pod') return { items: status === null ? [] : [{ metadata: { name: 'p', uid: 'p' }, status }] };
       return {
         items: [{ metadata: {}, note: 'exceeded quota', eventTime: new Date(1 + poll * 60_000).toISOString() }],
@@ -32,7 +34,7 @@ async function run(...statuses: readonly (object | null)[]): Promise<{ outcome: 
   };
   const causes: string[] = [];
   const outcome = await runReaderJob(api as never, job, dryRunReport, {
-    pause: async () => void poll++,
+    pause: async () => assert.ok(poll++ < 100, 'the wait has no deadline'),
     nowMs: () => poll * 60_000,
     startLimitMs: 120_000,
     onBlocked: (cause) => causes.push(cause),
@@ -58,6 +60,14 @@ test('each failure names its cause', async () => {
   assert.match((await run(exited(0, ''))).outcome, /no readable report/);
   assert.equal((await run({ phase: 'Failed', message: 'evicted' })).outcome, 'evicted');
   assert.match((await run(inState({ running: {} }), null)).outcome, /was deleted/);
+});
+
+test('an unreachable API server is shown, and ends the wait only if it lasts', async () => {
+  const [down, running] = [new KubeError('Unreachable', 'connection refused'), inState({ running: {} })];
+  const { outcome, causes } = await run(running, down);
+  assert.match(outcome, /API server.*connection refused/);
+  assert.match(causes[0]!, /API server.*connection refused/);
+  assert.equal((await run(running, running, running, down, running, down, exited(1, 'late'))).outcome, 'late');
 });
 
 test('the Job is invisible to the operator, and cannot reach the members', () => {

@@ -8,15 +8,15 @@ import { whyNotReady } from '../../operator/observe/jobs/backup-runs.ts';
 import { findContainer, readReport } from '../../operator/observe/pods/command-result.ts';
 import { Warnings } from '../../operator/observe/pods/warning-events.ts';
 import { UserError } from '../../platform/text/user-error.ts';
-import { ignoreTransient } from '../access/transient-errors.ts';
+import { isTransient } from '../access/transient-errors.ts';
 import { warn } from '../common-options.ts';
 
 export type Waiting = {
   readonly pause: () => Promise<void>;
   readonly nowMs: () => number;
-  /** How long the pod may take to start. */
+  /** How long the pod may take to start, and the API server to respond again. */
   readonly startLimitMs: number;
-  /** Receives the cause at each poll while the pod cannot start. */
+  /** Receives the cause at each poll while the pod cannot start or cannot be read. */
   readonly onBlocked: (cause: string) => void;
 };
 
@@ -46,9 +46,17 @@ async function endedPod(
 ): Promise<Stored<Pod>> {
   const warnings = new Warnings(api, { wallMs: nowMs });
   const beganMs = nowMs();
+  let respondedMs = beganMs;
   for (let hadPod = false; ; await pause()) {
-    const pods = await api.list(podKind, { namespace, labelSelector: `job-name=${name}` }).catch(ignoreTransient);
+    const pods = await api.list(podKind, { namespace, labelSelector: `job-name=${name}` }).catch((error: unknown) => {
+      if (!isTransient(error)) throw error;
+      const cause = `the API server is unavailable: ${error.message}`;
+      if (nowMs() - respondedMs >= startLimitMs)
+        throw new UserError(`cannot follow Job ${name}, because ${cause}. Run the command again when it responds`);
+      onBlocked(cause);
+    });
     if (pods === undefined) continue;
+    respondedMs = nowMs();
     const [pod] = pods.items;
     if (hadPod && (pod === undefined || pod.metadata.deletionTimestamp !== undefined))
       throw new UserError(`the pod of Job ${name} was deleted before it finished: run the command again`);
