@@ -133,3 +133,22 @@ test('a source is probed for a fence unless it is known to be an etcd', async (t
   assert.equal(await probe('{"etcdserver":"3.6.0","quorate":"0.13.0"}'), true);
   assert.equal(await probe(null), true, 'an address that serves only gRPC may belong to Quorate');
 });
+
+test('a source responds if any member does, also without a leader', async (t) => {
+  const members: Record<string, (request: { serializable?: boolean }) => object> = {
+    leaderless: ({ serializable }) => (serializable ? REPLY : fail(Code.DeadlineExceeded, 'no response')),
+    refusing: () => fail(Code.Unavailable, 'etcdserver: no leader'),
+    protected: () => fail(Code.InvalidArgument, 'etcdserver: user name is empty'),
+    frozen: () => fail(Code.DeadlineExceeded, 'no response'),
+    proxy: () => fail(Code.Unavailable, 'no healthy upstream'),
+  };
+  t.mock.method(GrpcConnection, 'open', async (name: string) => {
+    const serve = members[name] ?? fail(Code.Unavailable, 'cannot connect');
+    return { call: async (_: Method, request: object) => serve(request), close: () => {} } as unknown as GrpcConnection;
+  });
+  const credentials = async () => ({ tls: {}, adminToken: null });
+  const responds = (...endpoints: string[]) =>
+    grpcSource({ endpoints, credentials, user: ROOT } as unknown as GrpcSourceOptions).responds();
+  for (const name of ['leaderless', 'refusing', 'protected']) assert.ok(await responds('down', name, 'down'), name);
+  assert.equal(await responds('down', 'frozen', 'proxy'), false);
+});

@@ -115,7 +115,24 @@ export function grpcSource(given: GrpcSourceOptions): Source {
         }
       }
     },
+    async responds() {
+      const { tls } = await options.credentials();
+      return (await Promise.all(endpoints.map((endpoint) => probe(endpoint, tls)))).includes(true);
+    },
   };
+}
+
+/** A linearizable read and a login both need a leader, so this sends a serializable read without a token. */
+async function probe(endpoint: string, tls: SecureClientSessionOptions): Promise<boolean> {
+  try {
+    const grpc = await GrpcConnection.open(endpoint, tls);
+    await grpc.call(RANGE, { key: ZERO, serializable: true }, {}, TIMEOUT_MS).finally(() => grpc.close());
+    return true;
+  } catch (error) {
+    if (!(error instanceof GrpcError)) throw error;
+    // A proxy without a backend also responds with `Unavailable`.
+    return !TRANSIENT.has(error.code) || classifyRefusal(error) !== null;
+  }
 }
 
 /** During a renewal, a file can be missing, or the key can belong to another certificate. */

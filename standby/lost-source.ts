@@ -1,24 +1,15 @@
 /**
- * What a follower does when a failover promotes its standby. It fences the source only if that is unreachable, because
+ * What a follower does when a failover promotes its standby. It fences the source only if no member responds, because
  * a user may also promote a copy of a cluster that stays in use.
  */
 import type { ApiFollowed } from '../client/api/replication.ts';
 import { replicationOf } from './cluster.ts';
-import { FollowError, isTransient, SourceIncomplete } from './error.ts';
+import { FollowError } from './error.ts';
 import { fenceWhenBack } from './failover.ts';
 import type { Promoted } from './fence-former-source.ts';
 import type { Source } from './source.ts';
 
 export const FENCE_ADVICE = 'To fence the former source, run quorate follow SOURCE --failover against this cluster';
-
-export async function isUnreachable(source: Source): Promise<boolean> {
-  try {
-    (await source.connect()).close();
-    return false;
-  } catch (error) {
-    return isTransient(error) && !(error instanceof SourceIncomplete);
-  }
-}
 
 /** Resolves when the source is fenced. @throws FollowError */
 export async function fenceLostSource(

@@ -18,7 +18,7 @@ import { BY_MEMBER } from '../node/store/cluster/auth/proposer.ts';
 import { commandClock } from '../platform/runtime/clock.ts';
 import { until } from '../test/harness/until.ts';
 import { allowRecopy } from './allow-recopy.ts';
-import { SourceIncomplete } from './error.ts';
+import { SourceIncomplete, SourceUnavailable } from './error.ts';
 import { isFailbackApproved } from './failback-approval.ts';
 import { GrpcConnection } from './grpc-connection.ts';
 import { grpcSource } from './grpc-source.ts';
@@ -132,6 +132,19 @@ test('a follower exits when another command promotes the standby', async (t) => 
   await ours.followCluster({ source: null, revision: here.store.revision });
   await theirs.put('a', '2');
   await following;
+});
+
+test('promoting a copy leaves alone a source that is electing a leader', async (t) => {
+  const { there, here, theirs, ours, source, run } = await setUp(t);
+  await theirs.put('a', '1');
+  const following = assert.rejects(run({ mode: 'Follow' }), /has been promoted and no longer follows/);
+  await until('the write to arrive', () => here.store.revision === there.store.revision);
+  const { mock } = t.mock.method(source, 'connect');
+  mock.mockImplementationOnce(() => Promise.reject(new SourceUnavailable('etcdserver: no leader')));
+  await ours.changeReplication({ kind: 'FailOver', source: (await ours.followed()).source, incomplete: true });
+  await theirs.put('a', '2');
+  await following;
+  await theirs.put('a', '3');
 });
 
 test('following resumes after an interruption, even if the source has compacted the next revision', async (t) => {

@@ -29,7 +29,7 @@ import { approveFailback, approveIfReplicated, isFailbackApproved } from './fail
 import { measureLoss } from './failover-loss.ts';
 import { etcdFence, type Fence, quorateFence } from './fence.ts';
 import { fenceFormerSource, type Promoted, promotedOf } from './fence-former-source.ts';
-import { FENCE_ADVICE, fenceLostSource, isUnreachable } from './lost-source.ts';
+import { FENCE_ADVICE, fenceLostSource } from './lost-source.ts';
 import { markAfterSwitchover } from './replaced-mark.ts';
 import { Replicator } from './replicator.ts';
 import { Session, type SessionContext, TUNING, type Tuning } from './session.ts';
@@ -156,9 +156,8 @@ class Follower {
       );
     this.#hasSeenFailover = failover !== null;
     const isNewFailover = failover?.sourceId === this.#followedId;
+    if (failover !== null && isNewFailover && !(await this.#options.source.responds())) return { lostSource: failover };
     this.#followedId = before.source;
-    if (failover !== null && isNewFailover && (await isUnreachable(this.#options.source)))
-      return { lostSource: failover };
     const connection = await this.#options.source.connect();
     this.#hasConnected = true;
     try {

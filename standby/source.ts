@@ -10,6 +10,8 @@ export type SourceRole = Pick<ApiFollowed, 'source' | 'replication'>;
 export type Source = {
   /** Connects to the first endpoint that responds. @throws SourceUnavailable, FollowError */
   connect(): Promise<SourceConnection>;
+  /** Whether any member responds, even if it has no leader or refuses the request. @throws SourceUnavailable */
+  responds(): Promise<boolean>;
   /** The source's HTTP API. Use it only if `isQuorate` is true. */
   readonly admin: ClusterAdmin;
   /** Whether the source authenticates this process by a client certificate. */

@@ -21,6 +21,13 @@ export function sourceAt(process: Process, site: Site, onAlarm: () => void): Sou
   return {
     admin: site.isAdminTokenKnown ? admin : { ...admin, followed: deny, changeReplication: deny },
     usesClientCertificate: false,
+    responds: () =>
+      connectionTo(process, site, onAlarm)
+        .authStatus()
+        .then(
+          () => true,
+          (error: unknown) => (error instanceof SourceUnavailable ? false : Promise.reject(error)),
+        ),
     async connect() {
       const connection = connectionTo(process, site, onAlarm);
       await connection.position();
