@@ -32,11 +32,12 @@ export async function prepareWorkspaces(
   const copies = new Map<Group | null, Tree>();
   if (inputs !== null) {
     const program = bundleDirectory === null ? null : { directory: bundleDirectory, sources: await listBundledFiles() };
+    const parent = makeTemporaryDirectory();
     for (const group of new Set(files.map(groupOf))) {
       if (group === null || group.irrelevant.length === 0) continue;
       copies.set(
         group,
-        copyTree(group.name, program, (file) => inputs.isInput(file, group)),
+        copyTree(path.join(parent, group.name), program, (file) => inputs.isInput(file, group)),
       );
     }
   }
@@ -54,12 +55,17 @@ function usesBundle(file: TestFile): boolean {
   return file.suite !== 'core' && file.path.startsWith('test/');
 }
 
-/** The copy is removed when this process exits. It lacks each bundle that contains an irrelevant file. */
-function copyTree(name: string, program: Program | null, isInput: (file: string) => boolean): Tree {
-  const directory = realpathSync(mkdtempSync(path.join(os.tmpdir(), `quorate-${name}-`)));
+/** The directory is removed when this process exits. */
+function makeTemporaryDirectory(): string {
+  const directory = realpathSync(mkdtempSync(path.join(os.tmpdir(), 'quorate-groups-')));
   process.once('exit', () => rmSync(directory, { recursive: true, force: true }));
   // Some tests start programs as another user.
   chmodSync(directory, 0o755);
+  return directory;
+}
+
+/** The copy lacks each bundle that contains an irrelevant file. */
+function copyTree(directory: string, program: Program | null, isInput: (file: string) => boolean): Tree {
   const root = path.join(directory, 'tree');
   copyFiles('.', root, listCheckout(), isInput);
   symlinkSync(path.resolve('.git'), path.join(root, '.git'));
