@@ -63,6 +63,8 @@ async function checkCommands(t: TestContext, { hasTls }: { readonly hasTls: bool
   assert.equal(formed.code, 0, formed.stderr);
   const limited = await run(['limit', 'set', 'db-0/', '--keys=10', '--token-file', tokenFile], { env });
   assert.equal(limited.code, 0, limited.stderr);
+  const granted = await run(['lease', 'grant', '3600', '--id', '4711'], { env });
+  assert.equal(granted.code, 0, granted.stderr);
 
   const commands = await readDiagnosticCommands();
   assert.ok(commands.size > 1);
@@ -73,7 +75,7 @@ async function checkCommands(t: TestContext, { hasTls }: { readonly hasTls: bool
     );
     assert.equal(code, 0, command);
     assert.match(stderr, command === 'status' ? /^\nrevision 2\nversion \S+: db-0\n$/ : /^$/, command);
-    assert.match(stdout, /db-0/, command);
+    assert.match(stdout, command.startsWith('lease ') ? /^4711 /m : /db-0/, command);
     // Scripts treat each line after the header as a member.
     if (command === 'status') assert.match(stdout, /^.+\n.*db-0.*\n$/);
   }
