@@ -146,7 +146,7 @@ export class Scenario {
 
 /** Keeps each call in a request of its own, which a test can intercept by its route. */
 function hideBatches(response: Response): Response {
-  if (!response.headers.has(BATCH_HEADER)) return response;
+  if (response.headers.get(BATCH_HEADER) === null) return response;
   const headers = new Headers(response.headers);
   headers.delete(BATCH_HEADER);
   return Object.defineProperty(response, 'headers', { value: headers });
