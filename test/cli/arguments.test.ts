@@ -28,6 +28,7 @@ const COMMANDS = [
   'put EMPTY new',
   'put a new --if-revision EMPTY',
   'put a new --lease EMPTY',
+  'increment EMPTY',
   'get KEYS_TO_READ',
   'get a --revision EMPTY',
   'watch KEYS_TO_READ',
