@@ -24,7 +24,12 @@ function describe(parent: string, command: Command): readonly string[] {
   return [
     name,
     ...command.options.flatMap(({ long, short, required, optional, envVar, description }) => [
-      ...[long, short].filter(Boolean).map((flag) => `${name} ${flag}${required || optional ? ' VALUE' : ''}`),
+      ...[long, short]
+        .filter(Boolean)
+        .flatMap((flag) => [
+          ...(required ? [] : [`${name} ${flag}`]),
+          ...(required || optional ? [`${name} ${flag} VALUE`] : []),
+        ]),
       ...Array.from(
         `${envVar ?? ''} ${description}`.matchAll(/\bQUORATE_\w+/g),
         ([variable]) => `${name}: ${variable}`,
