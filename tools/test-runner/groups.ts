@@ -57,6 +57,7 @@ const groups: readonly Group[] = [
     name: 'members-and-operator',
     tests: [
       'test/cli/arguments.',
+      'test/cli/backup-reports.',
       'test/cli/restore-over-https.',
       'test/etcd/control-plane-migration.',
       'test/kubectl/',
