@@ -2,7 +2,7 @@
  * `npm run bench -- switchover`: measures how long writers stall during a switchover from a running etcd to a cluster.
  * The writers send at a steady rate, and move to the cluster as soon as etcd rejects their writes.
  */
-import { GrpcConnection } from '../standby/grpc-connection.ts';
+import { GrpcConnection } from '../standby/grpc/grpc-connection.ts';
 import { run } from '../test/cli/testing/program.ts';
 import { LocalCluster } from '../test/harness/local-cluster.ts';
 import { RealEtcd } from '../test/harness/real-etcd.ts';

@@ -7,9 +7,8 @@
 import type { ApiFollowed } from '../client/api/replication.ts';
 import type { Continuity } from '../node/store/cluster/index.ts';
 import { type Clock, pause } from '../platform/runtime/clock.ts';
-import { clusterIdOf, replicationOf, type Standby } from './cluster.ts';
-import { processOf, sourceContinuity } from './continuity.ts';
-import { copy } from './copy.ts';
+import { clusterIdOf, replicationOf, type Standby } from './clusters/cluster.ts';
+import type { Source, SourceConnection } from './clusters/source.ts';
 import {
   ConsentRequired,
   explainLockout,
@@ -23,21 +22,22 @@ import {
   SourceCompacted,
   SourceIncomplete,
   SourceReplaced,
-} from './error.ts';
-import { assertNoUnreplicatedWrites, type FormerPrimary, verifyFailback } from './failback.ts';
-import { approveFailback, approveIfReplicated, isFailbackApproved } from './failback-approval.ts';
-import { measureLoss } from './failover-loss.ts';
-import { etcdFence, type Fence, quorateFence } from './fence.ts';
-import { fenceFormerSource, type Promoted, promotedOf } from './fence-former-source.ts';
-import { FENCE_ADVICE, fenceLostSource } from './lost-source.ts';
-import { markAfterSwitchover } from './replaced-mark.ts';
-import { Replicator } from './replicator.ts';
-import { Session, type SessionContext, TUNING, type Tuning } from './session.ts';
-import type { Source, SourceConnection } from './source.ts';
-import { type Switched, switchOver } from './switch-over.ts';
-import { SyncRecorder } from './sync-recorder.ts';
-import { verifyHistory } from './verify-history.ts';
-import { Warnings } from './warnings.ts';
+} from './errors/error.ts';
+import { approveFailback, approveIfReplicated, isFailbackApproved } from './fencing/failback-approval.ts';
+import { etcdFence, type Fence, quorateFence } from './fencing/fence.ts';
+import { markAfterSwitchover } from './fencing/replaced-mark.ts';
+import { assertNoUnreplicatedWrites, type FormerPrimary, verifyFailback } from './promotion/failback.ts';
+import { measureLoss } from './promotion/failover-loss.ts';
+import { fenceFormerSource, type Promoted, promotedOf } from './promotion/fence-former-source.ts';
+import { FENCE_ADVICE, fenceLostSource } from './promotion/lost-source.ts';
+import { type Switched, switchOver } from './promotion/switch-over.ts';
+import { copy } from './replication/copy.ts';
+import { Replicator } from './replication/replicator.ts';
+import { SyncRecorder } from './replication/sync-recorder.ts';
+import { Session, type SessionContext, TUNING, type Tuning } from './session/session.ts';
+import { Warnings } from './session/warnings.ts';
+import { processOf, sourceContinuity } from './verification/continuity.ts';
+import { verifyHistory } from './verification/verify-history.ts';
 
 export type ReplicationOptions = {
   readonly source: Source;

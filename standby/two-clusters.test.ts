@@ -11,7 +11,7 @@ import { startTestEtcd } from '../node/etcd/testing/start-test-etcd.ts';
 import { errorOf, startTestApi } from '../node/http-api/testing/start-test-api.ts';
 import { changeAuth, ENABLE, rootUser } from '../node/server/testing/test-users.ts';
 import { until } from '../test/harness/until.ts';
-import { clusterIdOf } from './cluster.ts';
+import { clusterIdOf } from './clusters/cluster.ts';
 
 const OTHER = '00000000000000c2';
 const RETRY = { 'idempotency-key': 'once', [RETRY_AGE_HEADER]: '5' };

@@ -53,6 +53,14 @@ test('other modules import only the entry points of the store', () => {
   assert.match(problemsOf('keys/key-range.ts')[0]!, /which is internal; use one of store\.ts, /);
 });
 
+test('the directories of the server and of the standby import in one direction, and each has a layer', () => {
+  const problemsOf = (target: string) => forbiddenImports('node/server/writes/a.ts', `import '../${target}';`);
+  for (const target of ['writes/b.ts', 'api/types.ts']) assert.deepEqual(problemsOf(target), []);
+  for (const target of ['replica/replica.ts', 'member.ts']) assert.match(problemsOf(target)[0]!, /in a higher layer/);
+  assert.match(problemsOf('new/a.ts')[0]!, /node\/server\/new\/ is in no layer/);
+  assert.match(forbiddenImports('standby/grpc/a.ts', `import '../session/session.ts';`)[0]!, /in a higher layer/);
+});
+
 test('the imports within the store point down, at the file that defines a name', () => {
   const problemsOf = (target: string) => forbiddenImports('node/store/read/a.ts', `import '../${target}';`);
   for (const target of ['read/b.ts', 'engine/layout/meta.ts']) assert.deepEqual(problemsOf(target), []);

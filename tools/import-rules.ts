@@ -15,8 +15,17 @@ type ModuleRules = {
 
 const pureNode = ['node:assert', 'node:assert/strict', 'node:buffer', 'node:crypto', 'node:util', 'node:zlib'];
 
-/** The store's directories. Each imports only those after it. The files beside them may import all. */
 const STORE_LAYERS = 'apply watch read history memory engine codec cluster commands keys'.split(' ');
+
+/** The directories of a module, from the top. Each imports only those after it. The files beside them may import all. */
+const LAYERS: Readonly<Record<string, readonly string[]>> = {
+  'node/store/': STORE_LAYERS,
+  'node/server/': [
+    ...'auth leader-calls write-admission lifecycle replica leader snapshots hashes reads writes state disk'.split(' '),
+    ...'peers forks membership api health errors'.split(' '),
+  ],
+  'standby/': 'promotion replication verification session fencing grpc clusters errors'.split(' '),
+};
 
 /** The only files of the store that other modules may import. */
 const STORE_ENTRY_POINTS = [
@@ -102,8 +111,8 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
       'node/http2/',
       'node/etcd/proto/',
       'platform/runtime/',
-      'node/server/types.ts',
-      'node/server/member-status.ts',
+      'node/server/api/types.ts',
+      'node/server/api/member-status.ts',
       'node/server/health/effects.ts',
       'node/server/health/policy.ts',
       'node/server/auth/authorized-member.ts',
@@ -375,7 +384,7 @@ export function forbiddenImports(file: string, source: string): string[] {
         problems.push(`${file}:${line}: may not import ${target}, which is not product code`);
         continue;
       }
-      const misuse = misuseOfStore(file, target);
+      const misuse = misuseOfStore(file, target) ?? misuseOfLayers(file, target);
       if (misuse !== null) {
         problems.push(`${file}:${line}: may not import ${target}, ${misuse}`);
         continue;
@@ -401,9 +410,19 @@ function misuseOfStore(file: string, target: string): string | null {
   if (to === undefined) return null;
   if (from === undefined)
     return STORE_ENTRY_POINTS.includes(to) ? null : `which is internal; use one of ${STORE_ENTRY_POINTS.join(', ')}`;
-  if (to.endsWith('/index.ts')) return 'which is for other modules; import the file that defines the name';
-  const layerOf = (inStore: string): number => STORE_LAYERS.findIndex((layer) => inStore.startsWith(`${layer}/`));
-  return layerOf(to) < layerOf(from) ? `which is in a higher layer (from the top: ${STORE_LAYERS.join(', ')})` : null;
+  return to.endsWith('/index.ts') ? 'which is for other modules; import the file that defines the name' : null;
+}
+
+/** Why the order of a module's directories forbids an import within it, or null if it does not. */
+function misuseOfLayers(file: string, target: string): string | null {
+  const module = Object.keys(LAYERS).find((prefix) => file.startsWith(prefix) && target.startsWith(prefix));
+  if (module === undefined) return null;
+  const layers = LAYERS[module]!;
+  const [from, to] = [file, target].map((each) => /^([^/]+)\//.exec(each.slice(module.length))?.[1]);
+  const unlisted = [from, to].find((layer) => layer !== undefined && !layers.includes(layer));
+  if (unlisted !== undefined) return `because ${module}${unlisted}/ is in no layer; add it to tools/import-rules.ts`;
+  if (from === undefined || (to !== undefined && layers.indexOf(from) <= layers.indexOf(to))) return null;
+  return `which is in a higher layer (from the top: ${layers.join(', ')})`;
 }
 
 /** Returns one message for each pair of sibling directories that import each other, at any depth. */

@@ -4,7 +4,7 @@
  */
 import { readFileSync } from 'node:fs';
 import type { Message } from '../../node/etcd/testing/grpc-client.ts';
-import { etcdMethod, GrpcConnection, type Method } from '../../standby/grpc-connection.ts';
+import { etcdMethod, GrpcConnection, type Method } from '../../standby/grpc/grpc-connection.ts';
 import { type MemberProcess, urlOf } from '../etcd/member-process.ts';
 
 const TIMEOUT_MS = 60_000;

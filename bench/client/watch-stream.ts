@@ -2,7 +2,7 @@
 
 import { GrpcError } from '../../node/etcd/grpc/status.ts';
 import type { Message } from '../../node/etcd/testing/grpc-client.ts';
-import { etcdMethod, type Stream } from '../../standby/grpc-connection.ts';
+import { etcdMethod, type Stream } from '../../standby/grpc/grpc-connection.ts';
 import type { EtcdClient } from './etcd-client.ts';
 
 export type WatchReply = {

@@ -1,5 +1,5 @@
 /** Sends a put over the etcd API, for open-loop measurements in which no write waits for the previous one. */
-import { etcdMethod, type GrpcConnection } from '../../standby/grpc-connection.ts';
+import { etcdMethod, type GrpcConnection } from '../../standby/grpc/grpc-connection.ts';
 
 const PUT = etcdMethod('KV/Put', 'Put');
 const VALUE = Buffer.alloc(256, 'v');

@@ -3,7 +3,7 @@
  * rate and do not wait for each other. Otherwise, a write that was lost with the leader would block the next one until
  * its timeout, and inflate the result.
  */
-import { GrpcConnection } from '../../standby/grpc-connection.ts';
+import { GrpcConnection } from '../../standby/grpc/grpc-connection.ts';
 import { leaderOf, type RunningCluster } from './member-process.ts';
 import { sendPut } from './send-put.ts';
 

@@ -5,7 +5,7 @@ import type { Client } from '../../client/client.ts';
 import { writeStandardError } from '../../platform/process/journal.ts';
 import { commandClock } from '../../platform/runtime/clock.ts';
 import { UserError } from '../../platform/text/user-error.ts';
-import type { Source } from '../../standby/source.ts';
+import type { Source } from '../../standby/clusters/source.ts';
 import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
 import { isConsentTyped } from '../consent.ts';
 import { describeFormerSource } from '../follow/former-source.ts';
@@ -140,7 +140,7 @@ async function follow(
 }
 
 async function finishSwitchover({ standby, options, onMessage, signal }: Run, source: Source): Promise<void> {
-  const { finishSwitchover: finish } = await import('../../standby/replaced-mark.ts');
+  const { finishSwitchover: finish } = await import('../../standby/fencing/replaced-mark.ts');
   const isMarked = await finish({ source, standby, connectTimeoutMs: options.timeout, clock: commandClock, signal });
   onMessage(
     isMarked
@@ -150,7 +150,7 @@ async function finishSwitchover({ standby, options, onMessage, signal }: Run, so
 }
 
 async function failOver({ standby, options, onMessage, signal }: Run, source: Source | null): Promise<void> {
-  const { failOver: promote } = await import('../../standby/failover.ts');
+  const { failOver: promote } = await import('../../standby/promotion/failover.ts');
   const confirm = (question: string) => confirmed(question, options);
   const acceptsIncomplete = options.acceptIncomplete === true;
   await warnIfUnknown('the standby may have been promoted: repeat this command to find out, and to finish', () =>
@@ -159,7 +159,7 @@ async function failOver({ standby, options, onMessage, signal }: Run, source: So
 }
 
 async function allowRecopy({ standby, options, onMessage }: Run): Promise<void> {
-  const { allowRecopy: allow } = await import('../../standby/allow-recopy.ts');
+  const { allowRecopy: allow } = await import('../../standby/replication/allow-recopy.ts');
   await allow(standby, (question) => confirmed(question, options));
   onMessage("quorate follow may now overwrite the standby's keys. This consent expires when the standby is in sync");
 }
@@ -173,7 +173,7 @@ async function withSource(
   endpoints: readonly string[],
   use: (source: Source) => Promise<void>,
 ): Promise<void> {
-  const { grpcSource } = await import('../../standby/grpc-source.ts');
+  const { grpcSource } = await import('../../standby/grpc/grpc-source.ts');
   (await import('../../platform/runtime/dns-fallback.ts')).installDnsFallback();
   const access = await sourceAccessOf(options);
   const admin = await connect(connectionTo(endpoints, options.timeout, access));

@@ -3,7 +3,7 @@ import { access } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Command, Option } from 'commander';
 import { UserError } from '../../platform/text/user-error.ts';
-import type { SourceCredentials } from '../../standby/grpc-source.ts';
+import type { SourceCredentials } from '../../standby/grpc/grpc-source.ts';
 import { type ConnectionOptions, readToken } from '../connection.ts';
 import { askPassword, readPassword } from '../password.ts';
 import { readDocument } from '../terminal/input.ts';

@@ -16,7 +16,7 @@ import { WatchResources } from './watch-account.ts';
 const CONCURRENT_SMALL_READS = 8;
 /** One slice can use the main thread while another waits for the engine. Threads remain for small reads and the log. */
 const CONCURRENT_LARGE_READS = 2;
-/** The total cost (server/writes/write-cost.ts) of the expensive writes that can be ahead of a small write. */
+/** The total cost (server/write-admission/write-cost.ts) of the expensive writes that can be ahead of a small write. */
 const CONCURRENT_WRITE_COST = 4 << 20;
 /** Each holds pages of history, whose size is unknown in advance. */
 const CONCURRENT_SNAPSHOTS = 4;

@@ -18,7 +18,7 @@ import type { DataDirectory } from '../data-directory/types.ts';
 import { EntryKind } from '../raft/types.ts';
 import { ancestryOf } from '../server/forks/ancestry.ts';
 import { newerOf } from '../server/state/state-at-start.ts';
-import { describeState } from '../server/stored-state.ts';
+import { describeState } from '../server/state/stored-state.ts';
 
 const MARKER = 'force-new-cluster.done';
 

@@ -6,7 +6,7 @@ import { openRocksDbEngine } from '../data-directory/rocksdb-engine.ts';
 import { rocksDbFiles } from '../data-directory/rocksdb-files.ts';
 import { systemDisk } from '../data-directory/system-disk.ts';
 import type { DataDirectory } from '../data-directory/types.ts';
-import { describeState, initializeState } from '../server/stored-state.ts';
+import { describeState, initializeState } from '../server/state/stored-state.ts';
 
 type OpenOptions = {
   readonly sendsRowsOnly?: boolean;

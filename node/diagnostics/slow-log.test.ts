@@ -4,7 +4,7 @@ import { systemClock } from '../../platform/runtime/clock.ts';
 import type { Log } from '../../platform/runtime/log.ts';
 import type { ClientRequest } from '../admission/client-request.ts';
 import { testAdmission, testClient } from '../admission/testing/test-admission.ts';
-import { silentObserver } from '../server/observer.ts';
+import { silentObserver } from '../server/api/observer.ts';
 import { ANONYMOUS } from '../store/cluster/auth/proposer.ts';
 import type { Command, Put } from '../store/types.ts';
 import { logSlowRequests, withSlowApplyLog } from './slow-log.ts';

@@ -4,7 +4,7 @@ import type { Clock } from '../../platform/runtime/clock.ts';
 import type { Log } from '../../platform/runtime/log.ts';
 import { RateLimitedLog } from '../../platform/runtime/rate-limited-log.ts';
 import type { Admission } from '../admission/admission.ts';
-import type { Observer } from '../server/observer.ts';
+import type { Observer } from '../server/api/observer.ts';
 import { firstSpanOf, mainRangeOf } from '../store/commands/index.ts';
 import { describeRequest, isOpenEnded } from './describe-request.ts';
 import { displayRange, displayUser } from './display-text.ts';

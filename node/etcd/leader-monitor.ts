@@ -6,9 +6,9 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { MemberInfo } from '../server/api/types.ts';
 import { findRefusal } from '../server/health/effects.ts';
 import type { Mode, Traffic } from '../server/health/policy.ts';
-import type { MemberInfo } from '../server/types.ts';
 import { etcdError } from './errors.ts';
 import { type Call, untilAborted } from './grpc/call.ts';
 import type { Method, Methods } from './grpc/method.ts';

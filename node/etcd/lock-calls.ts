@@ -3,8 +3,9 @@
  * because that entry would later hold the lock for nobody. So a stalled or stopping member ends the calls that wait for
  * another client. services/queue/cleanup.ts then deletes their entries.
  */
+
+import type { MemberInfo } from '../server/api/types.ts';
 import { findRefusal } from '../server/health/effects.ts';
-import type { MemberInfo } from '../server/types.ts';
 import { etcdError } from './errors.ts';
 import type { Call } from './grpc/call.ts';
 

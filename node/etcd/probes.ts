@@ -1,7 +1,7 @@
 /** etcd's `/livez` and `/readyz`, with a subpath per check and the parameters `exclude` and `verbose`. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { Member } from '../server/api/types.ts';
 import { listFailedChecks, passesProbe } from '../server/health/effects.ts';
-import type { Member } from '../server/types.ts';
 import type { Range } from '../store/types.ts';
 
 /** Rejects with the reason if the check fails. */

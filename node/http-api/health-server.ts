@@ -6,9 +6,9 @@
 import { createServer, type IncomingMessage, type RequestListener, type ServerResponse } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
 import { LISTEN_BACKLOG } from '../admission/scheduler.ts';
+import type { MemberInfo } from '../server/api/types.ts';
 import { buildReadiness } from '../server/health/effects.ts';
 import type { Fault } from '../server/health/policy.ts';
-import type { MemberInfo } from '../server/types.ts';
 import { prestop } from './routes/prestop.ts';
 import type { HttpMetrics } from './server/context.ts';
 import type { Drain } from './server/drain.ts';

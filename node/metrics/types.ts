@@ -1,8 +1,8 @@
 /** The interface between a member's own metrics and those under etcd's names, which are loaded on demand. */
 import type { CallMeter } from '../etcd/grpc/method.ts';
+import type { MemberStatus } from '../server/api/member-status.ts';
+import type { Observer } from '../server/api/observer.ts';
 import type { MemberCounts } from '../server/member.ts';
-import type { MemberStatus } from '../server/member-status.ts';
-import type { Observer } from '../server/observer.ts';
 import type { PeerState } from '../transport/types.ts';
 
 /** The state of a member at one scrape. */

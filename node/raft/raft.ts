@@ -1,7 +1,7 @@
 /**
  * The Raft core of one member (Ongaro and Ousterhout 2014; Ongaro's thesis; semantics of etcd-io/raft with asynchronous
  * storage writes). It does no I/O, reads no clock, and uses only the injected random source. The Raft loop
- * (node/server/raft-loop.ts) calls its methods, and `takeOutput` returns the resulting work.
+ * (node/server/replica/raft-loop.ts) calls its methods, and `takeOutput` returns the resulting work.
  */
 
 import { applyConfiguration } from './apply-configuration.ts';

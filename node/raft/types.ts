@@ -2,7 +2,7 @@
  * Inputs and outputs of the Raft core, as plain values. The semantics follow etcd-io/raft with asynchronous storage
  * writes: state that must be durable is not acknowledged until it is reported durable.
  *
- * The "driver" is the code that calls the core and performs its I/O: node/server/raft-loop.ts, or a test.
+ * The "driver" is the code that calls the core and performs its I/O: node/server/replica/raft-loop.ts, or a test.
  */
 
 /** A member's ID, assigned when the member is added and never reused. 0 means none. */

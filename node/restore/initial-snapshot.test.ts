@@ -15,7 +15,7 @@ import { createTestDirectory } from '../../test/harness/temporary-directory.ts';
 import { verifySnapshotFile } from '../data-directory/snapshot-file.ts';
 import { systemDisk } from '../data-directory/system-disk.ts';
 import { zipOf } from '../migration/snapshot-file/testing/zip.ts';
-import type { InitialSnapshot } from '../server/types.ts';
+import type { InitialSnapshot } from '../server/api/types.ts';
 import { initialSnapshot, refusalOf } from './initial-snapshot.ts';
 
 const content = randomBytes(3_000_000);

@@ -14,7 +14,7 @@ import { isDiskFull, SnapshotDamaged } from '../data-directory/errors.ts';
 import { compressionOf, decompress } from '../migration/snapshot-file/compressed.ts';
 import { isOfEtcd } from '../migration/snapshot-file/etcd-snapshot.ts';
 import { convertEtcdSnapshot } from '../migration/snapshot-file/from-etcd.ts';
-import type { InitialSnapshot } from '../server/types.ts';
+import type { InitialSnapshot } from '../server/api/types.ts';
 import { downloadSnapshot } from './download-snapshot.ts';
 
 export type InitialSnapshotOptions = {

@@ -10,7 +10,7 @@ import { restrictBrowserHosts } from '../http-api/server/browser-hosts.ts';
 import type { Exchange } from '../http-api/server/exchange.ts';
 import { clientConnectionOf } from '../http2/port-sharing.ts';
 import { assertSameOrigin } from '../http2/same-origin.ts';
-import type { Member } from '../server/types.ts';
+import type { Member } from '../server/api/types.ts';
 
 export type EtcdRules = {
   /** The origin check of the JSON gateway. @throws RequestError */

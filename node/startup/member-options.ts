@@ -4,7 +4,7 @@ import { hash } from 'node:crypto';
 import { memoryLimit } from '../../platform/process/memory-limit.ts';
 import { admissionLimits } from '../admission/admission-limits.ts';
 import type { Config } from '../config/config.ts';
-import type { MemberOptions } from '../server/options.ts';
+import type { MemberOptions } from '../server/api/options.ts';
 import type { Addresses } from './addresses.ts';
 import { bootstrapAdvice } from './bootstrap-advice.ts';
 import { processResources } from './process-resources.ts';

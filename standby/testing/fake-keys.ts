@@ -1,7 +1,7 @@
 /** The reads of a standby and a source that each hold a fixed set of keys. */
 import { KeysDigest } from '../../node/store/history/index.ts';
 import type { KeyValue } from '../../node/store/types.ts';
-import type { RangeRequest } from '../source.ts';
+import type { RangeRequest } from '../clusters/source.ts';
 
 export function itemOf(key: string, modRevision: number, change: Partial<KeyValue> = {}): KeyValue {
   const fields = { value: Buffer.from('x'), createRevision: 2, version: 1, lease: 0n };

@@ -6,7 +6,7 @@ import { nodeFetch } from '../../client/node/index.ts';
 import { startTestApi } from '../../node/http-api/testing/start-test-api.ts';
 import { testMemberOn } from '../../node/http-api/testing/test-member.ts';
 import { PATIENT, startTestCluster } from '../../node/server/testing/test-cluster.ts';
-import { maxLeases } from '../../node/server/writes/lease-limit.ts';
+import { maxLeases } from '../../node/server/write-admission/lease-limit.ts';
 import { BY_MEMBER } from '../../node/store/cluster/auth/proposer.ts';
 import { until } from '../harness/until.ts';
 

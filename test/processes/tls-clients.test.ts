@@ -15,8 +15,8 @@ import { ReloadingTls } from '../../node/transport/tls/tls.ts';
 import { apiServerOf } from '../../operator/kube/api-server.ts';
 import { oidcToken } from '../../operator/kube/oidc.ts';
 import { MemberConnections } from '../../operator/members/connections.ts';
-import { GrpcConnection } from '../../standby/grpc-connection.ts';
-import { startTimeAt } from '../../standby/start-time.ts';
+import { GrpcConnection } from '../../standby/grpc/grpc-connection.ts';
+import { startTimeAt } from '../../standby/grpc/start-time.ts';
 import { causedBy } from '../harness/caused-by.ts';
 
 const host = '127.0.0.1';

@@ -1,5 +1,5 @@
 /** The machines, network and observers of one simulated run. */
-import type { Replica } from '../../node/server/replica.ts';
+import type { Replica } from '../../node/server/replica/replica.ts';
 import type { Membership } from '../../node/store/types.ts';
 import { call, sleep } from './actors/calls.ts';
 import type { Step } from './checkers/history.ts';

@@ -3,7 +3,7 @@
 /** Tests which faults make a member report an outage, and thereby end the streams that require a leader. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Outage } from '../../node/server/progress-monitor.ts';
+import type { Outage } from '../../node/server/replica/progress-monitor.ts';
 import { BY_MEMBER } from '../../node/store/cluster/auth/proposer.ts';
 import { Watcher } from './actors/watcher.ts';
 import { putOf } from './actors/writer.ts';

@@ -2,7 +2,7 @@
  * Generates a run's plan from its seed. Each run has its own mix of faults (swarm testing, Groce 2012), because an
  * always-on fault hides bugs that need long periods without it.
  */
-import type { CompactionPolicy } from '../../node/server/leader/auto-compaction.ts';
+import type { CompactionPolicy } from '../../node/server/api/options.ts';
 import { THRESHOLDS } from '../../node/store/engine/thresholds.ts';
 import type { DiskSettings } from './machine/disk.ts';
 import type { LinkSettings } from './machine/links.ts';

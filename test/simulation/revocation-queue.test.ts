@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { testClient } from '../../node/admission/testing/test-admission.ts';
-import type { Member } from '../../node/server/types.ts';
+import type { Member } from '../../node/server/api/types.ts';
 import { BY_MEMBER } from '../../node/store/cluster/auth/proposer.ts';
 import type { Command, Put } from '../../node/store/types.ts';
 import { scenario } from './scenario.ts';

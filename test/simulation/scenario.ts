@@ -1,7 +1,7 @@
 /** A simulated cluster without random faults, which a test drives step by step. */
 import assert from 'node:assert/strict';
+import type { WriteOptions } from '../../node/server/api/types.ts';
 import type { LocalMember } from '../../node/server/member.ts';
-import type { WriteOptions } from '../../node/server/types.ts';
 import { clientIn } from '../../node/store/cluster/auth/proposer.ts';
 import { THRESHOLDS, type Thresholds } from '../../node/store/engine/thresholds.ts';
 import type { Command } from '../../node/store/types.ts';

@@ -1,7 +1,7 @@
 /** A well-behaved gRPC connection to one member. */
 
 import type { Message } from '../../node/etcd/testing/grpc-client.ts';
-import { GrpcConnection, type Method, type Stream } from '../../standby/grpc-connection.ts';
+import { GrpcConnection, type Method, type Stream } from '../../standby/grpc/grpc-connection.ts';
 import { PASSWORD, type User } from './dataset.ts';
 import { rpcs } from './requests/rpcs.ts';
 

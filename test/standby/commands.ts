@@ -1,11 +1,11 @@
 /** Runs the production code of `quorate follow` as simulated processes. */
 
 import { QuorateError } from '../../client/errors.ts';
-import { allowRecopy } from '../../standby/allow-recopy.ts';
-import { FollowError } from '../../standby/error.ts';
-import { failOver } from '../../standby/failover.ts';
+import { FollowError } from '../../standby/errors/error.ts';
+import { failOver } from '../../standby/promotion/failover.ts';
 import { type ReplicationOptions, replicate } from '../../standby/replicate.ts';
-import type { Tuning } from '../../standby/session.ts';
+import { allowRecopy } from '../../standby/replication/allow-recopy.ts';
+import type { Tuning } from '../../standby/session/session.ts';
 import { sourceAt } from './grpc-api.ts';
 import { httpApi } from './http-api.ts';
 import type { Invariants } from './invariants.ts';

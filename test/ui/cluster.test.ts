@@ -6,7 +6,7 @@ import type { Page } from 'playwright-core';
 import { statusOverHttp } from '../../node/http-api/server/status-over-http.ts';
 import { startTestApi, type TestApi } from '../../node/http-api/testing/start-test-api.ts';
 import { WITH_LEARNER } from '../../node/http-api/testing/test-member.ts';
-import type { RunningStatus } from '../../node/server/member-status.ts';
+import type { RunningStatus } from '../../node/server/api/member-status.ts';
 import { inBrowser, openPage } from './open-page.ts';
 
 /** Starts three fake members, each with its own API and a status that the test controls. */

@@ -8,7 +8,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RequestError } from '../../../platform/runtime/request-error.ts';
-import type { ShownMember, ShownMembership } from '../../server/member-status.ts';
+import type { ShownMember, ShownMembership } from '../../server/api/member-status.ts';
 import { etcdMemberId, ownMemberId } from '../../store/cluster/index.ts';
 import type { MemberRecord, MembershipChange } from '../../store/types.ts';
 import type { EtcdContext } from '../context.ts';

@@ -1,9 +1,9 @@
 /** `etcdserverpb.KV`. */
 
 import { maxHeldResultBytes } from '../../admission/streamed-response.ts';
+import type { ReadOptions, WriteOptions } from '../../server/api/types.ts';
 import { UnknownCertificateUser } from '../../server/auth/authorized-member.ts';
 import { encodeWriteResult } from '../../server/reads/paced-encoding.ts';
-import type { ReadOptions, WriteOptions } from '../../server/types.ts';
 import { validate } from '../../store/apply/index.ts';
 import { isReadOnly, payloadBytes } from '../../store/commands/index.ts';
 import { countSteps, DECODED_OPERATION_BYTES } from '../../store/commands/txn-size.ts';

@@ -4,7 +4,7 @@ import protobuf from 'protobufjs';
 import { isInMemory } from '../../admission/chunk.ts';
 import { type Bytes, toBuffer } from '../../admission/spliced-bytes.ts';
 import { maxHeldResultBytes, streamChunks } from '../../admission/streamed-response.ts';
-import type { ReadOptions } from '../../server/types.ts';
+import type { ReadOptions } from '../../server/api/types.ts';
 import { resultBytes } from '../../store/commands/index.ts';
 import { rangeAfter } from '../../store/keys/index.ts';
 import { chunksOf, extentOf, totalBytes } from '../../store/read/index.ts';

@@ -1,6 +1,6 @@
 /**
  * etcd's `--strict-reconfig-check`: a membership change needs voters that have been connected for a while, so that an
- * unstable cluster is not changed. The leader's own quorum check (server/leader/membership-guard.ts) always applies.
+ * unstable cluster is not changed. The leader's own quorum check (server/membership/membership-guard.ts) always applies.
  */
 
 export type VoterView = {

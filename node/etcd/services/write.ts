@@ -1,5 +1,5 @@
 /** The write path of all services: proposes the command and maps rejections to etcd's errors. */
-import type { WriteOptions } from '../../server/types.ts';
+import type { WriteOptions } from '../../server/api/types.ts';
 import type { Command, Failed, Result } from '../../store/types.ts';
 import type { EtcdContext } from '../context.ts';
 import { errorOfCode } from '../errors.ts';

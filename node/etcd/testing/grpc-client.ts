@@ -1,6 +1,6 @@
 /**
  * A gRPC client for tests that need control of the HTTP/2 session, or that violate the protocol. It shares no framing
- * code with the server. Other callers use standby/grpc-connection.ts.
+ * code with the server. Other callers use standby/grpc/grpc-connection.ts.
  */
 import { once } from 'node:events';
 import {

@@ -11,7 +11,7 @@ import type {
 } from '../../../client/api/keys.ts';
 import type { ApiWatchEvents } from '../../../client/api/watches.ts';
 import { toBuffer } from '../../admission/spliced-bytes.ts';
-import type { WatchBatch } from '../../server/types.ts';
+import type { WatchBatch } from '../../server/api/types.ts';
 import { chunksOf } from '../../store/read/index.ts';
 import type {
   DeleteRangeResult,

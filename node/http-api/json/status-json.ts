@@ -8,7 +8,7 @@ import type {
   RunningStatus,
   ShownMember,
   ShownMembership,
-} from '../../server/member-status.ts';
+} from '../../server/api/member-status.ts';
 import { sourceOf } from '../../store/commands/index.ts';
 import { anonymousReplicationField } from './replication-json.ts';
 

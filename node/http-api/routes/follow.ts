@@ -12,7 +12,7 @@ import type {
   ApiReplicationChange,
 } from '../../../client/api/replication.ts';
 import { RequestError } from '../../../platform/runtime/request-error.ts';
-import { refusalOf } from '../../server/store-errors.ts';
+import { refusalOf } from '../../server/errors/store-errors.ts';
 import { etcdClusterId } from '../../store/cluster/index.ts';
 import { decodeReplays } from '../../store/codec/index.ts';
 import { DamagedRecord, UnknownEntry } from '../../store/commands/index.ts';

@@ -1,6 +1,6 @@
 /** The header that tells a client whether the revisions that it remembers are valid in this cluster. */
 import { apiHeaders } from '../../../client/api/headers.ts';
-import type { Member } from '../../server/types.ts';
+import type { Member } from '../../server/api/types.ts';
 import { etcdClusterId } from '../../store/cluster/index.ts';
 import { sourceOf } from '../../store/commands/index.ts';
 

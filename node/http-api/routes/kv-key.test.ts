@@ -3,7 +3,7 @@ import { request as httpRequest } from 'node:http';
 import test from 'node:test';
 import type { ApiDeleteResponse, ApiPutResponse } from '../../../client/api/keys.ts';
 import { spinUntil } from '../../../test/harness/spin-until.ts';
-import type { WriteOptions } from '../../server/types.ts';
+import type { WriteOptions } from '../../server/api/types.ts';
 import { errorOf, startTestApi } from '../testing/start-test-api.ts';
 
 /** Sends the path verbatim. fetch would collapse `..` and reject unusual characters. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
-import type { MemberStatus } from '../../server/member-status.ts';
+import type { MemberStatus } from '../../server/api/member-status.ts';
 import { Drain } from '../server/drain.ts';
 import { startTestMember, WITH_LEARNER } from '../testing/test-member.ts';
 import { mustWait, type PrestopOptions, prestop } from './prestop.ts';

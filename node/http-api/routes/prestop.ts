@@ -3,7 +3,7 @@
  * happens on SIGTERM, so that it also works without the hook.
  */
 import { setTimeout as delay } from 'node:timers/promises';
-import type { MemberStatus } from '../../server/member-status.ts';
+import type { MemberStatus } from '../../server/api/member-status.ts';
 import type { Drain } from '../server/drain.ts';
 
 export type PrestopOptions = {

@@ -2,8 +2,8 @@
 
 import { RETRY_AGE_HEADER } from '../../../client/api/headers.ts';
 import { RequestError } from '../../../platform/runtime/request-error.ts';
-import { refusalOf } from '../../server/store-errors.ts';
-import type { RequestOptions } from '../../server/types.ts';
+import type { RequestOptions } from '../../server/api/types.ts';
+import { refusalOf } from '../../server/errors/store-errors.ts';
 import { dependencyOfCommand } from '../../store/cluster/index.ts';
 import { isStandby, wasStandbySince } from '../../store/commands/index.ts';
 import type { EncodeItems } from '../../store/read/index.ts';

@@ -2,8 +2,8 @@
 
 import { RequestError } from '../../../platform/runtime/request-error.ts';
 import { LimitError } from '../../admission/limit-error.ts';
+import { refusalOf } from '../../server/errors/store-errors.ts';
 import { encodeWriteResult } from '../../server/reads/paced-encoding.ts';
-import { refusalOf } from '../../server/store-errors.ts';
 import { validate } from '../../store/apply/index.ts';
 import { isReadOnly, rangeOf } from '../../store/commands/index.ts';
 import { countSteps, DEFAULT_TXN_OPERATIONS, decodedTxnBytes } from '../../store/commands/txn-size.ts';

@@ -3,7 +3,7 @@
 import { apiHeaders } from '../../../client/api/headers.ts';
 import { RequestError } from '../../../platform/runtime/request-error.ts';
 import { clientConnectionOf } from '../../http2/port-sharing.ts';
-import type { WatchBatch } from '../../server/types.ts';
+import type { WatchBatch } from '../../server/api/types.ts';
 import { DeliveryLoop, nextBatch } from '../../store/watch/index.ts';
 import { watchBatchToJson } from '../json/json.ts';
 import { invalid } from '../server/errors.ts';

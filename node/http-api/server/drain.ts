@@ -5,8 +5,8 @@
 
 import type { ApiReadiness } from '../../../client/api/status.ts';
 import { listFailedChecks } from '../../server/health/effects.ts';
-import { DRAINING } from '../../server/health/faults.ts';
 import type { Fault } from '../../server/health/policy.ts';
+import { DRAINING } from '../../server/lifecycle/faults.ts';
 
 /**
  * How long an announced shutdown of all members stays in effect. The shutdown normally follows within seconds. After

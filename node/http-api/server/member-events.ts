@@ -1,6 +1,6 @@
 /** Keeps the member's recent events, because users usually open the console only after an incident. */
 import type { ApiMemberEvent } from '../../../client/api/status.ts';
-import type { MemberEvent, MemberInfo } from '../../server/types.ts';
+import type { MemberEvent, MemberInfo } from '../../server/api/types.ts';
 
 const mostEvents = 100;
 

@@ -2,7 +2,7 @@
 
 import { createHash } from 'node:crypto';
 import type { ClientRequest } from '../../admission/client-request.ts';
-import type { PrimaryOption, ReadOptions, RequestOptions, WriteOptions } from '../../server/types.ts';
+import type { PrimaryOption, ReadOptions, RequestOptions, WriteOptions } from '../../server/api/types.ts';
 import { invalid } from './errors.ts';
 import type { ApiLimits } from './limits.ts';
 import type { Query } from './query.ts';

@@ -1,5 +1,5 @@
 /** Copies a member's current state into etcd's metrics on each scrape. */
-import { dbSizeOf, type RunningStatus } from '../../server/member-status.ts';
+import { dbSizeOf, type RunningStatus } from '../../server/api/member-status.ts';
 import { etcdMemberId } from '../../store/cluster/index.ts';
 import type { PeerState } from '../../transport/types.ts';
 import { setTotals } from '../collect.ts';

@@ -4,8 +4,8 @@ import { VERSION } from '../../../platform/process/version.ts';
 import { until } from '../../../test/harness/until.ts';
 import type { EtcdLimits } from '../../etcd/context.ts';
 import { startTestEtcd } from '../../etcd/testing/start-test-etcd.ts';
-import type { RunningStatus } from '../../server/member-status.ts';
-import { silentObserver } from '../../server/observer.ts';
+import type { RunningStatus } from '../../server/api/member-status.ts';
+import { silentObserver } from '../../server/api/observer.ts';
 import type { MemberSample } from '../types.ts';
 import { createEtcdMetrics, type EtcdMetricsOptions } from './etcd-metrics.ts';
 

@@ -1,6 +1,6 @@
 /**
  * The one place that checks a client's permissions, on every protocol. It gives a caller the operations of a member,
- * each checked as the table in operations.ts says. While authentication is disabled, everything is allowed, unless
+ * each checked as the table in api/operations.ts says. While authentication is disabled, everything is allowed, unless
  * the member requires authentication or a certificate.
  */
 
@@ -19,8 +19,8 @@ import {
 } from '../../store/cluster/index.ts';
 import { type AuthState, acceptsWrites, sourceOf, type User } from '../../store/commands/index.ts';
 import type { EncodeKeys, Keys, Lease, LeaseId, Proposer, Sized } from '../../store/types.ts';
-import type { Member, Operations, ProposalOptions, ReadOptions, RequestOptions, WatchOptions } from '../types.ts';
-import { HANDLER_NEEDS, OPERATIONS, type Rule } from './operations.ts';
+import { HANDLER_NEEDS, OPERATIONS, type Rule } from '../api/operations.ts';
+import type { Member, Operations, ProposalOptions, ReadOptions, RequestOptions, WatchOptions } from '../api/types.ts';
 import { describeAttachedKey, describeKeys, permissionDenied, rootRequired } from './permission-errors.ts';
 import { AuthenticationRequired, CertificateRequired, Restricted } from './restriction-errors.ts';
 import { streamsEndMs } from './short-lived-tokens.ts';

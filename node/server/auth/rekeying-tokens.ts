@@ -8,8 +8,8 @@ import type { Log } from '../../../platform/runtime/log.ts';
 import { clientIn, hasPrivateKey, replacementKey } from '../../store/cluster/index.ts';
 import { type AuthState, sourceOf, type User } from '../../store/commands/index.ts';
 import type { Command, Result } from '../../store/types.ts';
-import { refusalOf } from '../store-errors.ts';
-import type { Member } from '../types.ts';
+import type { Member } from '../api/types.ts';
+import { refusalOf } from '../errors/store-errors.ts';
 import { invalidToken, type Tokens } from './user-tokens.ts';
 
 export type RekeyingDependencies = {

@@ -1,5 +1,5 @@
 /** Detects a write to the Raft log that hangs. It counts ticks, so that a paused process does not blame its disk. */
-import type { Observer } from '../observer.ts';
+import type { Observer } from '../api/observer.ts';
 
 export class DiskStall {
   readonly #observer: Observer;

@@ -4,7 +4,7 @@ import { ManualClock } from '../../../test/harness/manual-clock.ts';
 import type { LogBatch, LogPosition, RaftLog } from '../../data-directory/types.ts';
 import { type AppendToLog, type Entry, EntryKind, type HardState, type SnapshotMetadata } from '../../raft/types.ts';
 import type { Membership } from '../../store/types.ts';
-import { silentObserver } from '../observer.ts';
+import { silentObserver } from '../api/observer.ts';
 import { LogWriter } from './log-writer.ts';
 
 const NO_HARD_STATE = { term: 0, vote: 0, commit: 0 };

@@ -7,7 +7,7 @@ import type { Clock } from '../../../platform/runtime/clock.ts';
 import type { DurableConfiguration, LogPosition, RaftLog } from '../../data-directory/types.ts';
 import { invariant } from '../../raft/invariant.ts';
 import type { AppendToken, AppendToLog, Entry, HardState, Message, SnapshotMetadata } from '../../raft/types.ts';
-import type { Observer } from '../observer.ts';
+import type { Observer } from '../api/observer.ts';
 import { DiskStall } from './disk-stall.ts';
 
 type WritableLog = Pick<RaftLog, 'append' | 'truncatePrefix'>;

@@ -12,7 +12,7 @@ import type { Scheduler } from '../../admission/scheduler.ts';
 import { allRows } from '../../data-directory/all-rows.ts';
 import type { DataDirectory, ScrubCheck, ScrubTimes } from '../../data-directory/types.ts';
 import type { Engine } from '../../store/engine/index.ts';
-import type { Observer } from '../observer.ts';
+import type { Observer } from '../api/observer.ts';
 
 export type ScrubberDependencies = {
   readonly directory: Pick<DataDirectory, 'engine' | 'scrubTimes'>;

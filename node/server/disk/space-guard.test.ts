@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { ManualClock } from '../../../test/harness/manual-clock.ts';
-import { silentObserver } from '../observer.ts';
+import { silentObserver } from '../api/observer.ts';
 import { SpaceGuard } from './space-guard.ts';
 
 /** A guard that rejects growth below 100 free bytes and allows it again at 150. */

@@ -6,7 +6,7 @@
 import type { Clock } from '../../../platform/runtime/clock.ts';
 import { RequestError } from '../../../platform/runtime/request-error.ts';
 import type { MemberId } from '../../raft/types.ts';
-import type { Observer } from '../observer.ts';
+import type { Observer } from '../api/observer.ts';
 
 const MEASURE_EVERY_MS = 500;
 /** A report expires unless it is repeated within this time, because the member is then down or has free space again. */

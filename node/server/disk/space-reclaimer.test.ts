@@ -4,7 +4,7 @@ import { setImmediate as turn } from 'node:timers/promises';
 import { ManualClock } from '../../../test/harness/manual-clock.ts';
 import { CompactionsStopped } from '../../store/commands/errors.ts';
 import type { Engine, ReclaimOptions } from '../../store/engine/engine.ts';
-import { silentObserver } from '../observer.ts';
+import { silentObserver } from '../api/observer.ts';
 import { SpaceReclaimer } from './space-reclaimer.ts';
 
 const PIECES = 4;

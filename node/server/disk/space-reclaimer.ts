@@ -11,7 +11,7 @@ import type { Clock } from '../../../platform/runtime/clock.ts';
 import { RequestError } from '../../../platform/runtime/request-error.ts';
 import { CompactionsStopped } from '../../store/commands/index.ts';
 import { attachmentTable, currentTable, type Engine, type KeyRange } from '../../store/engine/index.ts';
-import type { Observer } from '../observer.ts';
+import type { Observer } from '../api/observer.ts';
 
 export type SpaceReclaimerDependencies = {
   readonly clock: Clock;

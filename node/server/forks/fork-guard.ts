@@ -13,8 +13,8 @@ import type {
   QuorumStatus,
   RefusedHandshake,
 } from '../../transport/types.ts';
-import { quorumOf } from '../leader/membership-guard.ts';
-import type { MemberOptions } from '../options.ts';
+import type { MemberOptions } from '../api/options.ts';
+import { quorumOf } from '../membership/membership-guard.ts';
 import { recordedAncestry } from './ancestry.ts';
 import { type Called, resolveFork } from './resolve-fork.ts';
 

@@ -1,5 +1,5 @@
 /**
- * What each health fault does. faults.ts detects the faults, and every probe, refusal and move looks its result up
+ * What each health fault does. lifecycle/faults.ts detects the faults, and every probe, refusal and move looks its result up
  * here, through effects.ts. `npm run docs` renders the table in docs/reference/health-checks.md.
  */
 import type { MovePolicy } from '../../http2/move-policy.ts';

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { AutoCompactor, type CompactionPolicy } from './auto-compaction.ts';
+import type { CompactionPolicy } from '../api/options.ts';
+import { AutoCompactor } from './auto-compaction.ts';
 
 /** The compactions in the first 100 ms, as [time, revision], of a store that starts at 1000 and adds one per ms. */
 function compactions(policy: CompactionPolicy): [number, number][] {

@@ -2,14 +2,11 @@
  * Auto-compaction keeps either a period of history or a number of revisions. Every member keeps the schedule, so that a
  * new leader continues it.
  */
+
 import type { RecordedTime } from '../../store/engine/index.ts';
+import type { CompactionPolicy } from '../api/options.ts';
 
 type Sample = { readonly atMs: number; readonly revision: number };
-
-export type CompactionPolicy =
-  | { readonly kind: 'Off' }
-  | { readonly kind: 'Periodic'; readonly retentionMs: number; readonly intervalMs: number }
-  | { readonly kind: 'Revision'; readonly revisions: number; readonly intervalMs: number };
 
 export class AutoCompactor {
   readonly #policy: CompactionPolicy;

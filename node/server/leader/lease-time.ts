@@ -6,7 +6,7 @@
 import type { Clock } from '../../../platform/runtime/clock.ts';
 import { hasQuorum, type Quorum } from '../../raft/quorum.ts';
 import type { MemberId } from '../../raft/types.ts';
-import type { MemberOptions } from '../options.ts';
+import type { MemberOptions } from '../api/options.ts';
 
 /** Allows for the interval between ticks, and for late timers. */
 const TICK_MARGIN_MS = 100;

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ManualClock } from '../../../test/harness/manual-clock.ts';
 import type { Network, NetworkEvents } from '../../transport/types.ts';
-import { silentObserver } from '../observer.ts';
+import { silentObserver } from '../api/observer.ts';
 import { Connections, type ConnectionsDependencies } from './connections.ts';
 
 const ignore = (): void => {};

@@ -9,9 +9,9 @@ import type { Membership } from '../../store/types.ts';
 import { addressRemedy, isSameAddress } from '../../transport/address.ts';
 import type { Network, NetworkEvents, RefusedHandshake } from '../../transport/types.ts';
 import { MESSAGE_FORMAT } from '../../transport/wire/messages.ts';
+import type { Observer } from '../api/observer.ts';
+import type { MemberOptions } from '../api/options.ts';
 import type { ForkGuard } from '../forks/fork-guard.ts';
-import type { Observer } from '../observer.ts';
-import type { MemberOptions } from '../options.ts';
 import type { Calls } from './calls.ts';
 import { RefusalLog } from './refusal-log.ts';
 

@@ -6,7 +6,7 @@
 import type { Clock } from '../../../platform/runtime/clock.ts';
 import { RequestError } from '../../../platform/runtime/request-error.ts';
 import { type MemberId, NO_MEMBER, type RaftCore } from '../../raft/types.ts';
-import type { RequestOptions } from '../types.ts';
+import type { RequestOptions } from '../api/types.ts';
 import type { Calls } from './calls.ts';
 import type { CallBody, CallName, CallResult } from './member-calls.ts';
 import type { Peers } from './peers.ts';

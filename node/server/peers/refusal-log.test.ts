@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { silentObserver } from '../observer.ts';
+import { silentObserver } from '../api/observer.ts';
 import { RefusalLog } from './refusal-log.ts';
 
 test('a refusal is logged only when it changes, per dialed address or for all incoming connections', () => {

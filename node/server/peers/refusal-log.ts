@@ -3,7 +3,7 @@
  * when the message changes.
  */
 import type { RefusedHandshake } from '../../transport/types.ts';
-import type { Observer } from '../observer.ts';
+import type { Observer } from '../api/observer.ts';
 
 export class RefusalLog {
   readonly #observer: Observer;

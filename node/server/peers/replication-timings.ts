@@ -5,7 +5,7 @@
 
 import type { Clock } from '../../../platform/runtime/clock.ts';
 import type { Entry, MemberId } from '../../raft/types.ts';
-import type { Observer } from '../observer.ts';
+import type { Observer } from '../api/observer.ts';
 
 type Sample = { readonly index: number; readonly startedMs: number };
 

@@ -3,14 +3,16 @@
  * a dead member. This covers the members that do not replicate their URLs: those of `quorate node`, and those of a
  * cluster that keeps an older data format for a rollback.
  */
+
 import { isDeepStrictEqual } from 'node:util';
 import type { LocalRecord } from '../../data-directory/types.ts';
 import type { PeerState } from '../../transport/types.ts';
+import type { ClientUrlRecord } from '../api/options.ts';
 
 /** Member IDs are never reused, not even after a quorum recovery. */
 export type UrlsByMember = Readonly<Record<number, readonly string[]>>;
 
-export class SeenClientUrls {
+export class SeenClientUrls implements ClientUrlRecord {
   readonly #record: LocalRecord<UrlsByMember>;
   #urls: UrlsByMember;
 

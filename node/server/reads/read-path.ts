@@ -6,9 +6,9 @@
 import type { Clock } from '../../../platform/runtime/clock.ts';
 import { RequestError } from '../../../platform/runtime/request-error.ts';
 import type { RaftCore } from '../../raft/types.ts';
-import { type ClosedReason, closed } from '../closed-errors.ts';
+import type { RequestOptions } from '../api/types.ts';
+import { type ClosedReason, closed } from '../errors/closed-errors.ts';
 import type { KnownLeader } from '../peers/known-leader.ts';
-import type { RequestOptions } from '../types.ts';
 import { PendingReads } from './pending-reads.ts';
 
 export type ReadPathDependencies = {

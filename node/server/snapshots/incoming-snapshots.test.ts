@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { ManualClock } from '../../../test/harness/manual-clock.ts';
 import type { DataDirectory } from '../../data-directory/types.ts';
 import type { SnapshotOffer } from '../../transport/types.ts';
-import type { Observer } from '../observer.ts';
+import type { Observer } from '../api/observer.ts';
 import { IncomingSnapshots } from './incoming-snapshots.ts';
 
 const CHUNK = new Uint8Array(1);

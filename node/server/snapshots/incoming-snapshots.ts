@@ -7,7 +7,7 @@ import type { Clock } from '../../../platform/runtime/clock.ts';
 import type { DataDirectory, IncomingSnapshot } from '../../data-directory/types.ts';
 import type { MemberId } from '../../raft/types.ts';
 import type { SnapshotOffer, SnapshotReceiver } from '../../transport/types.ts';
-import type { Observer } from '../observer.ts';
+import type { Observer } from '../api/observer.ts';
 import type { StagedSnapshot } from '../state/applied-state.ts';
 
 export type SnapshotInstaller = {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { BootstrapRecord } from '../../data-directory/types.ts';
-import type { InitialSnapshot } from '../types.ts';
+import type { InitialSnapshot } from '../api/types.ts';
 import { SnapshotBootstrap } from './snapshot-bootstrap.ts';
 
 const source = 'https://user:secret@backups.example/one.snapshot?signature=secret';

@@ -6,7 +6,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { RequestError } from '../../../platform/runtime/request-error.ts';
 import { withoutSecrets } from '../../../platform/runtime/url-secrets.ts';
 import type { BootstrapRecord } from '../../data-directory/types.ts';
-import type { InitialSnapshot } from '../types.ts';
+import type { InitialSnapshot } from '../api/types.ts';
 
 /** Fetches a snapshot into a local file. */
 export type FetchSnapshot = (source: string, signal: AbortSignal) => Promise<InitialSnapshot>;

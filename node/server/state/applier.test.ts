@@ -9,7 +9,7 @@ import { encodeProposal } from '../../store/codec/codec.ts';
 import { Store } from '../../store/store.ts';
 import { bootstrappedEngine, put, range, STORE_OPTIONS, StoreUnderTest } from '../../store/testing/store-under-test.ts';
 import type { Txn } from '../../store/types.ts';
-import { silentObserver } from '../observer.ts';
+import { silentObserver } from '../api/observer.ts';
 import { Applier } from './applier.ts';
 
 test('after an entry fails to apply, nothing else runs and no caller blocks', async () => {

@@ -10,8 +10,8 @@ import type { WaitingClients } from '../../store/apply/index.ts';
 import { decodeProposal } from '../../store/codec/index.ts';
 import type { Store } from '../../store/store.ts';
 import type { CommittedEntry, Membership, Result } from '../../store/types.ts';
-import { assertFormatEnabled } from '../format-guard.ts';
-import type { Observer } from '../observer.ts';
+import type { Observer } from '../api/observer.ts';
+import { assertFormatEnabled } from '../errors/format-guard.ts';
 
 export type ApplierEvents = {
   waitingClients(): WaitingClients;

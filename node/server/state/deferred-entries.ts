@@ -6,8 +6,8 @@
 import type { Clock } from '../../../platform/runtime/clock.ts';
 import { type Entry, EntryKind } from '../../raft/types.ts';
 import { decodeUnlessKeyOperation } from '../../store/codec/index.ts';
-import { Waiters } from '../waiters.ts';
 import type { AppliedState } from './applied-state.ts';
+import { Waiters } from './waiters.ts';
 
 export type DeferredEntriesDependencies = {
   readonly state: Pick<AppliedState, 'apply' | 'appliedIndex' | 'isApplying'>;

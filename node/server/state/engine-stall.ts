@@ -5,7 +5,7 @@
 
 import { type EngineOperation, operationBytes } from '../../store/engine/index.ts';
 import type { Store } from '../../store/store.ts';
-import type { Observer } from '../observer.ts';
+import type { Observer } from '../api/observer.ts';
 
 /** A write may take the stall limit once for each portion of this size, because it is then slow on every member. */
 const PORTION_BYTES = 4 << 20;

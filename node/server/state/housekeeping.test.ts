@@ -6,7 +6,7 @@ import type { Engine } from '../../store/engine/engine.ts';
 import { attachmentTable, currentTable } from '../../store/engine/layout/row-keys.ts';
 import { del, put, StoreUnderTest } from '../../store/testing/store-under-test.ts';
 import type { Command } from '../../store/types.ts';
-import { silentObserver } from '../observer.ts';
+import { silentObserver } from '../api/observer.ts';
 import { Housekeeping } from './housekeeping.ts';
 
 /** The number of reclamations after these commands and a compaction of all history. */

@@ -2,7 +2,7 @@
 
 import type { Clock } from '../../../platform/runtime/clock.ts';
 import type { Store } from '../../store/store.ts';
-import type { Observer } from '../observer.ts';
+import type { Observer } from '../api/observer.ts';
 
 export type WriteBackDependencies = {
   readonly clock: Clock;

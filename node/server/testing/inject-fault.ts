@@ -1,8 +1,8 @@
 /** Makes the detectors of a real member report a health fault. */
 import type { MockTracker } from 'node:test';
 import { replacementNote } from '../../store/cluster/replication/replaced.ts';
+import { parked } from '../lifecycle/phase.ts';
 import type { LocalMember } from '../member.ts';
-import { parked } from '../phase.ts';
 
 /** The faults last until `mock` is reset. */
 export function faultInjectors(mock: MockTracker, member: LocalMember) {

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { clientIn } from '../../store/cluster/auth/proposer.ts';
 import type { AuthChange } from '../../store/commands/auth-state.ts';
 import type { Command, Result } from '../../store/types.ts';
-import type { Member } from '../types.ts';
+import type { Member } from '../api/types.ts';
 import { PATIENT } from './test-cluster.ts';
 
 /** Proposes a command with all permissions, and asserts that it succeeds. */

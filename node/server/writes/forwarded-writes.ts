@@ -1,7 +1,7 @@
 /** Queues the writes that followers have forwarded to this leader, and responds to those that it refuses. */
 import type { MemberId } from '../../raft/types.ts';
 import type { ForwardedProposals, Network } from '../../transport/types.ts';
-import type { ProposalRefusal } from '../observer.ts';
+import type { ProposalRefusal } from '../api/observer.ts';
 
 export type Forwarded = { readonly from: MemberId; readonly frame: ForwardedProposals };
 

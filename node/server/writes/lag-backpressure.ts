@@ -2,7 +2,7 @@
  * Slows down floods of writes while a voter cannot keep up. Raft commits at the pace of the fastest majority, so a busy
  * follower would otherwise fall behind until its clients time out and it needs a snapshot.
  *
- * The lagging voter reports to all members, which then delay the end of each turn in their write queues (write-cost.ts).
+ * The lagging voter reports to all members, which then delay the end of each turn in their write queues (write-admission/).
  * That limits throughput, but adds no latency unless a queue is full.
  */
 

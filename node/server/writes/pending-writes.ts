@@ -14,7 +14,7 @@ import { TurnoverMap } from '../../../platform/runtime/turnover-map.ts';
 import { LimitError } from '../../admission/limit-error.ts';
 import type { UnreadResponse, WaitingClients } from '../../store/apply/index.ts';
 import type { Proposal, Result, StoreErrorCode } from '../../store/types.ts';
-import type { WriteOptions } from '../types.ts';
+import type { WriteOptions } from '../api/types.ts';
 import { LeaderLost, outcomeUnknown } from './write-errors.ts';
 
 export type Pending = {

@@ -2,7 +2,7 @@
 
 import { RequestError } from '../../../platform/runtime/request-error.ts';
 import type { Refusal } from '../../raft/types.ts';
-import type { ProposalRefusal } from '../observer.ts';
+import type { ProposalRefusal } from '../api/observer.ts';
 
 /** The error for the client, or null for a transient refusal, after which the proposal is resubmitted. */
 export function errorFor(reason: ProposalRefusal): RequestError | null {

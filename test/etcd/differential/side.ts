@@ -5,7 +5,7 @@
 
 import { GrpcError } from '../../../node/etcd/grpc/status.ts';
 import type { Message } from '../../../node/etcd/testing/grpc-client.ts';
-import { etcdMethod, GrpcConnection, type Stream } from '../../../standby/grpc-connection.ts';
+import { etcdMethod, GrpcConnection, type Stream } from '../../../standby/grpc/grpc-connection.ts';
 
 /** A revision in a request, relative to the first revision of the run. */
 export type At = { readonly at: number };

@@ -1,7 +1,7 @@
 /** Records all watch responses of one side during a run, per watch. */
 
 import type { Message } from '../../../node/etcd/testing/grpc-client.ts';
-import type { Stream } from '../../../standby/grpc-connection.ts';
+import type { Stream } from '../../../standby/grpc/grpc-connection.ts';
 import type { Side } from './side.ts';
 
 type Reported = {

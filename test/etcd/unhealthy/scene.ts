@@ -1,7 +1,7 @@
 /** Puts a member of etcd or of `quorate etcd` into an unhealthy state. */
 import type { TestContext } from 'node:test';
 import type { Message } from '../../../node/etcd/testing/grpc-client.ts';
-import { GrpcConnection } from '../../../standby/grpc-connection.ts';
+import { GrpcConnection } from '../../../standby/grpc/grpc-connection.ts';
 import { type CommandLine, etcdCommand, type MemberSpec, peerUrlOf } from '../../harness/member-commands.ts';
 import { type Member, makeClusterDirectory, ProcessCluster } from '../../harness/process-cluster.ts';
 import { until } from '../../harness/until.ts';

@@ -5,7 +5,7 @@
  */
 
 import { EntryKind } from '../../../node/raft/types.ts';
-import { membershipAfter } from '../../../node/server/pending-membership.ts';
+import { membershipAfter } from '../../../node/server/membership/pending-membership.ts';
 import { BY_MEMBER } from '../../../node/store/cluster/auth/proposer.ts';
 import { configurationOf } from '../../../node/store/cluster/membership.ts';
 import type { Membership, MembershipChange } from '../../../node/store/types.ts';

@@ -1,5 +1,5 @@
 /** Reads whose responses are checked against the oracle. */
-import type { ReadOptions } from '../../../node/server/types.ts';
+import type { ReadOptions } from '../../../node/server/api/types.ts';
 import { ROOT } from '../../../node/store/commands/auth-state.ts';
 import type { Range, RangeResult } from '../../../node/store/types.ts';
 import type { Cluster } from '../cluster.ts';

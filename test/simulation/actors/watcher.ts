@@ -1,6 +1,6 @@
 /** A watch client that is sometimes slow, and resumes on another member when its member is gone. */
 
-import type { MemberInfo, Watch, WatchBatch } from '../../../node/server/types.ts';
+import type { MemberInfo, Watch, WatchBatch } from '../../../node/server/api/types.ts';
 import { batchesOf } from '../../../node/store/testing/watch-batches.ts';
 import type { WatchSelector } from '../checkers/watch-violation.ts';
 import type { Cluster } from '../cluster.ts';

@@ -66,7 +66,7 @@ const bugs: Record<TrapName, Mutation> = {
   },
   'a revoked lease': {
     name: 'renews a lease without confirming its leadership',
-    file: 'node/server/leader/leader-calls.ts',
+    file: 'node/server/leader-calls/leader-calls.ts',
     find: 'await reads.barrierUnlessSlow({ timeoutMs: this.#deps.electionTimeoutMs, mayForward: false })',
     replace: 'true',
   },

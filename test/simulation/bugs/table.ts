@@ -21,7 +21,7 @@ export type Bug = {
 export const readyWithoutProgress: Bug = {
   name: 'compares itself with its leader only while its storage is stalled',
   finds: /is ready, but applied nothing/,
-  file: 'node/server/progress-monitor.ts',
+  file: 'node/server/replica/progress-monitor.ts',
   find: 'if (this.#hasAdvanced) this.#discardEvidence',
   replace: 'if (!this.#deps.isStorageStalled()) this.#discardEvidence',
   seeds: 200,
@@ -242,7 +242,7 @@ export const bugs: readonly Bug[] = [
   {
     name: "discards the tail of the survivor's log",
     finds: /starts after entry \d+, but its log ended at/,
-    file: 'node/server/lifecycle.ts',
+    file: 'node/server/lifecycle/lifecycle.ts',
     find: 'const tail = replica.unappliedEntries();',
     replace: 'const tail = replica.unappliedEntries().slice(0, 0);',
     seeds: 250,
@@ -251,7 +251,7 @@ export const bugs: readonly Bug[] = [
   {
     name: 'reports a recovery before it is durable',
     finds: /reported a recovery, but its disk still/,
-    file: 'node/server/lifecycle.ts',
+    file: 'node/server/lifecycle/lifecycle.ts',
     find: 'await this.#grant(() => directory.acceptRecovery({ ...record, ancestry }, replica.id, tail), true);',
     replace: 'void this.#grant(() => directory.acceptRecovery({ ...record, ancestry }, replica.id, tail), true);',
     seeds: 250,
@@ -260,7 +260,7 @@ export const bugs: readonly Bug[] = [
   {
     name: 'halts before it validates a recovery request',
     finds: /rejected a recovery, and has returned only/,
-    file: 'node/server/lifecycle.ts',
+    file: 'node/server/lifecycle/lifecycle.ts',
     find: '      const replica = assertMayRecover(this.replica, directory.identity, record);\n      try {\n        await replica.halt();\n',
     replace:
       '      await this.replica?.halt();\n      const replica = assertMayRecover(this.replica, directory.identity, record);\n      try {\n',
@@ -468,7 +468,7 @@ export const bugs: readonly Bug[] = [
   {
     name: 'forgets in a restart that it was parked',
     finds: /has forgotten that it was parked/,
-    file: 'node/server/lifecycle.ts',
+    file: 'node/server/lifecycle/lifecycle.ts',
     find: 'await directory.parking.read();',
     replace: 'null;',
     seeds: 200,

@@ -2,8 +2,8 @@
 
 import type { DataDirectory, Identity } from '../../../node/data-directory/types.ts';
 import type { Entry } from '../../../node/raft/types.ts';
+import { type Observer, silentObserver } from '../../../node/server/api/observer.ts';
 import type { LocalMember } from '../../../node/server/member.ts';
-import { type Observer, silentObserver } from '../../../node/server/observer.ts';
 import { appliedRowKey, decodeApplied, putApplied } from '../../../node/store/engine/layout/meta.ts';
 import { metaKey } from '../../../node/store/engine/layout/row-keys.ts';
 import type { Store } from '../../../node/store/store.ts';

@@ -1,5 +1,5 @@
 /** Checks that while the leader applies entries, every ready member applies one within a bound. */
-import type { Replica } from '../../../node/server/replica.ts';
+import type { Replica } from '../../../node/server/replica/replica.ts';
 import type { Machine } from '../machine/machine.ts';
 import type { Plan } from '../plan.ts';
 import type { World } from '../world.ts';

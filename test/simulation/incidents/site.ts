@@ -4,8 +4,8 @@
  */
 
 import type { ParkedReason } from '../../../client/api/status.ts';
+import { silentObserver } from '../../../node/server/api/observer.ts';
 import type { LocalMember } from '../../../node/server/member.ts';
-import { silentObserver } from '../../../node/server/observer.ts';
 import { BY_MEMBER } from '../../../node/store/cluster/auth/proposer.ts';
 import { call, MAX_WAIT_MS, sleep } from '../actors/calls.ts';
 import { putOf } from '../actors/writer.ts';

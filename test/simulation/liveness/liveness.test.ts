@@ -12,7 +12,7 @@ const bugs: readonly Bug[] = [
   {
     name: 'lets leases expire while their keep-alives wait for a slow entry',
     finds: /expired although it was renewed in time/,
-    file: 'node/server/leader/leader-calls.ts',
+    file: 'node/server/leader-calls/leader-calls.ts',
     find: '    const { auth } = replica.state.servingStore();',
     replace: '    const { auth } = (await this.#confirmed()).store;',
     seeds: 20,

@@ -7,9 +7,9 @@ import { openDataDirectory } from '../../../node/data-directory/data-directory.t
 import { DIRECTORY_FORMAT, type DirectoryRecord, RECORD_NAME } from '../../../node/data-directory/directory-record.ts';
 import { decodeRecord } from '../../../node/data-directory/record-file.ts';
 import type { DataDirectory } from '../../../node/data-directory/types.ts';
+import type { Observer } from '../../../node/server/api/observer.ts';
 import { LocalMember } from '../../../node/server/member.ts';
-import type { Observer } from '../../../node/server/observer.ts';
-import { describeState, initializeState } from '../../../node/server/stored-state.ts';
+import { describeState, initializeState } from '../../../node/server/state/stored-state.ts';
 import type { Engine } from '../../../node/store/engine/engine.ts';
 import type { Store } from '../../../node/store/store.ts';
 import { type InheritedLog, LogMirror, type MirroredEntry, type ReceivedState } from '../checkers/log-mirror.ts';

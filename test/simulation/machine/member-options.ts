@@ -1,5 +1,5 @@
 /** The driver's options in a simulated run. Small limits make log truncation, snapshots and rejections frequent. */
-import type { MemberOptions } from '../../../node/server/options.ts';
+import type { MemberOptions } from '../../../node/server/api/options.ts';
 import type { Plan } from '../plan.ts';
 import type { LocalThresholds } from './thresholds.ts';
 

@@ -5,7 +5,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parentPort, workerData } from 'node:worker_threads';
 import type { Message } from '../../../node/etcd/testing/grpc-client.ts';
-import type { Stream } from '../../../standby/grpc-connection.ts';
+import type { Stream } from '../../../standby/grpc/grpc-connection.ts';
 import { CHECKED_PREFIX, FIRST_CHECKED_LEASE, prefixRange } from '../dataset.ts';
 import type { Finding } from '../finding.ts';
 import { Session } from '../session.ts';

@@ -4,7 +4,7 @@ import type { Bug } from '../../simulation/bugs/table.ts';
 export const bugs: readonly Bug[] = [
   {
     name: 'takes the most recent writes of a restarted source as proof',
-    file: 'standby/verify-history.ts',
+    file: 'standby/verification/verify-history.ts',
     find: "verdict === 'Continues' && ",
     replace: '',
     finds: /never had these keys|lacks keys/,
@@ -32,7 +32,7 @@ export const bugs: readonly Bug[] = [
   },
   {
     name: 'takes a restore with a revision bump for a compaction',
-    file: 'standby/copy.ts',
+    file: 'standby/replication/copy.ts',
     find: 'throw mayBeRestored(revision);',
     replace: ';',
     finds: /discarded the only copy/,
@@ -41,7 +41,7 @@ export const bugs: readonly Bug[] = [
   },
   {
     name: 'trusts the auth revision of a restored source',
-    file: 'standby/replicator.ts',
+    file: 'standby/replication/replicator.ts',
     find: 'isComparable && ',
     replace: '',
     finds: /other users|lost changes to users/,
@@ -68,7 +68,7 @@ export const bugs: readonly Bug[] = [
   },
   {
     name: 'fences whichever cluster has the address',
-    file: 'standby/fence-former-source.ts',
+    file: 'standby/promotion/fence-former-source.ts',
     find: "if (clusterId !== sourceId) throw wrongCluster(clusterId, sourceId, 'It was not fenced');",
     replace: '',
     finds: /unrelated cluster was fenced/,
@@ -86,7 +86,7 @@ export const bugs: readonly Bug[] = [
   },
   {
     name: 'refuses every failback after a failover',
-    file: 'standby/failback.ts',
+    file: 'standby/promotion/failback.ts',
     find: 'if (promotion.last_revision !== own.revision) {',
     replace: 'if (promotion.forced) {',
     finds: /refused without a reason/,
@@ -95,7 +95,7 @@ export const bugs: readonly Bug[] = [
   },
   {
     name: 'counts the lost revisions without comparing the keys',
-    file: 'standby/failover-loss.ts',
+    file: 'standby/promotion/failover-loss.ts',
     find: 'await compareKeys(',
     replace: 'void (',
     finds: /misreports the loss/,
@@ -104,7 +104,7 @@ export const bugs: readonly Bug[] = [
   },
   {
     name: 'cannot fence the source after a rollback of the standby',
-    file: 'standby/fence-former-source.ts',
+    file: 'standby/promotion/fence-former-source.ts',
     find: 'if (!(error instanceof FenceOutdated)) ',
     replace: '',
     finds: /failover could not be completed/,
@@ -113,7 +113,7 @@ export const bugs: readonly Bug[] = [
   },
   {
     name: 'reports that it is in sync with a source that was replaced',
-    file: 'standby/sync-recorder.ts',
+    file: 'standby/replication/sync-recorder.ts',
     find: 'await this.#readFreshness()',
     replace: "{ kind: 'Current' }",
     finds: /lacks older writes/,
@@ -122,7 +122,7 @@ export const bugs: readonly Bug[] = [
   },
   {
     name: 'lifts the fence although the promotion may have happened',
-    file: 'standby/switch-over.ts',
+    file: 'standby/promotion/switch-over.ts',
     find: "await settle(session).catch(() => 'Unknown' as const)",
     replace: "'Canceled' as string",
     finds: /both clusters accept writes|in a switchover/,
@@ -158,7 +158,7 @@ export const bugs: readonly Bug[] = [
   },
   {
     name: 'leaves the source unmarked after a failover that lost writes',
-    file: 'standby/fence-former-source.ts',
+    file: 'standby/promotion/fence-former-source.ts',
     find: 'if (isQuorate) await markReplaced(source.admin, standby);',
     replace: '',
     finds: /still serves its keys as current/,
@@ -176,7 +176,7 @@ export const bugs: readonly Bug[] = [
   },
   {
     name: 'promotes the standby without the last leases',
-    file: 'standby/switch-over.ts',
+    file: 'standby/promotion/switch-over.ts',
     find: "await replicator.syncLeases('All');",
     replace: '',
     finds: /lost lease/,

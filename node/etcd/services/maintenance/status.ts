@@ -1,5 +1,5 @@
 /** `Maintenance.Status`: this member's local view, available even when it serves no other calls. */
-import { dbSizeOf, type MemberStatus } from '../../../server/member-status.ts';
+import { dbSizeOf, type MemberStatus } from '../../../server/api/member-status.ts';
 import { etcdClusterId, etcdMemberId, etcdTerm } from '../../../store/cluster/index.ts';
 import type { Membership } from '../../../store/types.ts';
 import type { EtcdContext } from '../../context.ts';

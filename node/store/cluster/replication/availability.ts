@@ -1,5 +1,5 @@
 /**
- * What a cluster that is not current refuses. node/server/auth/operations.ts names the dependency of each operation.
+ * What a cluster that is not current refuses. node/server/api/operations.ts names the dependency of each operation.
  *
  * A standby cannot rely on its readiness probe to keep clients away: `quorate follow` writes the copy through the same
  * Services, and rollouts wait for ready members.
