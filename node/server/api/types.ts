@@ -140,7 +140,11 @@ export interface MemberInfo {
    * @throws RequestError
    */
   assertHasLeader(): void;
-  /** The error that sends a client to the primary, if the applied state refuses operations with this dependency. */
+  /**
+   * The error that sends a client to the primary, if the applied state refuses operations with this dependency. It takes
+   * precedence over a denial, a failed login and a limit. Those rest on outdated users and sizes, and a client would
+   * take them as final.
+   */
   unavailableError(dependency: Dependency): RequestError | null;
   /** The users and roles that this member has applied. Empty while it has no state. */
   auth(): AuthState;

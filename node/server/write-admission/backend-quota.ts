@@ -7,10 +7,8 @@
 import type { Log } from '../../../platform/runtime/log.ts';
 import { RequestError } from '../../../platform/runtime/request-error.ts';
 import { BY_MEMBER } from '../../store/cluster/index.ts';
-import { COMMANDS, payloadBytes } from '../../store/commands/index.ts';
-import { RECORD_BYTES } from '../../store/history/index.ts';
-import type { Command } from '../../store/types.ts';
 import type { Member, ProposalOptions, RequestOptions } from '../api/types.ts';
+import type { Footprint } from './footprint.ts';
 
 const REMEDY =
   'the cluster rejects puts until you disarm the NOSPACE alarm. Delete keys or raise --quota-backend-bytes, then run ' +
@@ -31,10 +29,9 @@ export class BackendQuota {
     this.#log = log;
   }
 
-  /** Whether the command could take a store of this size over the quota. */
-  isExceededBy(command: Command, sizeBytes: number): boolean {
-    const growth = growthOf(command);
-    return growth > 0 && sizeBytes + growth > this.#limitBytes;
+  /** Whether the write could take a store of this size over the quota. */
+  isExceededBy({ growthBytes }: Footprint, sizeBytes: number): boolean {
+    return growthBytes > 0 && sizeBytes + growthBytes > this.#limitBytes;
   }
 
   /** Raises the alarm and only then rejects the write, so that a client that sees the error also finds the alarm. */
@@ -64,18 +61,4 @@ export class BackendQuota {
       this.#log('warn', 'quota_alarm_not_raised', { ...fields, reason: error.message });
     }
   }
-}
-
-/** The most that a command can add to the size. As in etcd, a transaction counts its larger branch. */
-function growthOf(command: Command): number {
-  if (command.kind === 'Put' || command.kind === 'Increment') return RECORD_BYTES + payloadBytes(command);
-  if (command.kind === 'Txn') return Math.max(growthOfAll(command.success), growthOfAll(command.failure));
-  if (command.kind === 'Replay' && COMMANDS.Replay.grows(command)) return payloadBytes(command);
-  return command.kind === 'LeaseGrant' ? RECORD_BYTES : 0;
-}
-
-function growthOfAll(commands: readonly Command[]): number {
-  let bytes = 0;
-  for (const command of commands) bytes += growthOf(command);
-  return bytes;
 }

@@ -6,7 +6,7 @@
 
 import { overloaded } from '../../admission/limit-error.ts';
 import type { Engine } from '../../store/engine/index.ts';
-import type { Command } from '../../store/types.ts';
+import type { Footprint } from './footprint.ts';
 
 const LONG_KEY_BYTES = 512;
 /** Writes reach an index only when they are flushed, and a compaction holds the old and the new index. */
@@ -14,9 +14,8 @@ const BUDGET_SHARE = 1 / 2;
 /** The indexes of ordinary keys stay below this share of the store, and must not use up the total. */
 const STORE_SHARE = 1 / 100;
 
-export function putsLongKey(command: Command): boolean {
-  if (command.kind === 'Txn') return command.success.some(putsLongKey) || command.failure.some(putsLongKey);
-  return (command.kind === 'Put' || command.kind === 'Increment') && command.key.length > LONG_KEY_BYTES;
+export function putsLongKey({ longestKeyBytes }: Footprint): boolean {
+  return longestKeyBytes > LONG_KEY_BYTES;
 }
 
 /** @throws LimitError */

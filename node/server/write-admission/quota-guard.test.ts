@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { del, put, StoreUnderTest } from '../../store/testing/store-under-test.ts';
 import type { Command, PrefixQuota } from '../../store/types.ts';
+import { footprintOf } from './footprint.ts';
 import { QuotaGuard } from './quota-guard.ts';
 
 /** A store with a quota on the prefix `t/`, and a guard in front of it. */
@@ -20,7 +21,7 @@ async function setUp(limits: Partial<PrefixQuota>) {
     try {
       const { usage, reads } = subject.store;
       const release = await guard.reserve(
-        command,
+        footprintOf(command),
         { usage, newestVersions: (keys) => reads.newestVersions(keys) },
         timeMs,
       );

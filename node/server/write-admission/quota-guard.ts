@@ -8,11 +8,12 @@
 
 import { RequestError } from '../../../platform/runtime/request-error.ts';
 import { textOfPrefix } from '../../store/cluster/index.ts';
-import { countAfter, flattenTxn, namesKeys, parseCounter } from '../../store/commands/index.ts';
+import { countAfter, parseCounter } from '../../store/commands/index.ts';
 import type { Version } from '../../store/engine/index.ts';
 import type { CountedPrefix, PrefixUsage, Usage } from '../../store/memory/index.ts';
-import type { Command, Increment, PrefixQuota, Put } from '../../store/types.ts';
+import type { Increment, PrefixQuota, Put } from '../../store/types.ts';
 import type { PrefixStatus } from '../api/member-status.ts';
+import type { Footprint } from './footprint.ts';
 
 export type GuardedStore = {
   readonly usage: PrefixUsage;
@@ -39,14 +40,14 @@ export class QuotaGuard {
   }
 
   /**
-   * Counts a command's growth as in flight, if it stays within all quotas.
+   * Counts a write's growth as in flight, if it stays within all quotas.
    *
    * @param timeMs the cluster's monotonic time (writes/leader-time.ts)
    * @returns the function to call once the write has an outcome
    * @throws RequestError `limit_reached`, `rate_limited`
    */
-  async reserve(command: Command, store: GuardedStore, timeMs: number): Promise<() => void> {
-    const shares = sharesOf(command, store.usage);
+  async reserve(footprint: Footprint, store: GuardedStore, timeMs: number): Promise<() => void> {
+    const shares = sharesOf(footprint, store.usage);
     let growths = shares.map(({ prefix, puts }) => growthOf(prefix, [...puts.values()], null));
     for (const { prefix } of growths) {
       if (prefix.putsLeft(timeMs) - this.#pendingUsageOf(prefix).puts <= 0)
@@ -106,9 +107,9 @@ export class QuotaGuard {
   }
 }
 
-function sharesOf(command: Command, usage: PrefixUsage): Share[] {
+function sharesOf(footprint: Footprint, usage: PrefixUsage): Share[] {
   const shares = new Map<CountedPrefix, Map<string, Write>>();
-  for (const put of putsOf(command)) {
+  for (const put of footprint.puts) {
     const keyText = put.key.toString('latin1');
     const prefix = usage.prefixOf(keyText);
     if (prefix === null) continue;
@@ -118,25 +119,6 @@ function sharesOf(command: Command, usage: PrefixUsage): Share[] {
     if (other === undefined || valueBytes(other) < valueBytes(put)) puts.set(keyText, put);
   }
   return [...shares].map(([prefix, puts]) => ({ prefix, puts }));
-}
-
-/** Every command kind that names keys must be handled here, because an omitted put would bypass all quotas. */
-function putsOf(command: Command): readonly Write[] {
-  if (!namesKeys(command)) return [];
-  switch (command.kind) {
-    case 'Put':
-    case 'Increment':
-      return [command];
-    case 'Txn':
-      return flattenTxn(command)
-        .filter(({ kind }) => kind !== 'Txn')
-        .flatMap(putsOf);
-    // Replay copies a write from the source cluster to a standby, which must not reject what the source has accepted.
-    case 'Replay':
-    case 'DeleteRange':
-    case 'Range':
-      return [];
-  }
 }
 
 /** @param replaced the current versions of these keys, or null to count all keys as new */

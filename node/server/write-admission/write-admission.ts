@@ -1,9 +1,15 @@
-/** Checks a client's write against the limits and quotas, and submits it to the log in the client's turn. */
+/**
+ * Admits a client's write to the log. A write passes three stages:
+ * 1. Overload: can this member take another request? node/admission/ has decided that before the write arrives here.
+ * 2. Capacity: does the write's footprint fit the quotas and limits? Only the leader knows all disks, so it checks those
+ *    itself (disk/space-guard.ts).
+ * 3. Pacing: when may the write enter the log? Expensive writes take turns by client.
+ */
 
 import { RequestError } from '../../../platform/runtime/request-error.ts';
 import { asTxn } from '../../store/apply/index.ts';
-import { dependencyOfCommand, refuseUnavailable } from '../../store/cluster/index.ts';
-import { incrementsOf, requiredFormatOf } from '../../store/commands/index.ts';
+import { dependencyOfCommand } from '../../store/cluster/index.ts';
+import { requiredFormatOf } from '../../store/commands/index.ts';
 import type { Engine } from '../../store/engine/index.ts';
 import type { Store } from '../../store/store.ts';
 import type { Command, LeaseId, Result } from '../../store/types.ts';
@@ -13,6 +19,7 @@ import type { Replica } from '../replica/replica.ts';
 import { noSpace } from '../writes/write-errors.ts';
 import { BackendQuota } from './backend-quota.ts';
 import { withDefaults } from './command-defaults.ts';
+import { type Footprint, footprintOf } from './footprint.ts';
 import { LeaseLimit } from './lease-limit.ts';
 import { assertIndexesFit, putsLongKey } from './long-keys.ts';
 import { prescanWrite } from './prescan-write.ts';
@@ -31,6 +38,7 @@ const NAMING_TIMEOUT_MS = 500;
 
 /** The store looks up an entry's idempotency key before it validates the command, and does not store this rejection. */
 const INVALID_COMMAND: Command = { kind: 'LeaseRevoke', id: 0n };
+const NO_FOOTPRINT = footprintOf(INVALID_COMMAND);
 
 export class WriteAdmission {
   readonly quotas: QuotaGuard = new QuotaGuard();
@@ -50,25 +58,27 @@ export class WriteAdmission {
         : new BackendQuota(backendQuotaBytes, member, (...event) => dependencies.observer.log(...event));
   }
 
-  /** The stages of a write, in order. Most writes need only the last one, and reach it without waiting. */
+  /** Most writes reach the log without waiting, so the stages share one async function. */
   async propose(given: Command, requested: ProposalOptions): Promise<Result> {
     const { serving, options: settings, random } = this.#deps;
-    if (requested.isLookup === true) return this.#submitInTurn(INVALID_COMMAND, requested);
+    if (requested.isLookup === true) return this.#submitInTurn(INVALID_COMMAND, NO_FOOTPRINT, requested);
     const command = withDefaults(given, settings.timing.electionTimeoutMs, random);
     const prescanning =
       command.kind === 'LeaseRevoke' ? this.#weighLease(command.id, requested) : this.#prescan(command, requested);
     const options = prescanning === null ? requested : { ...requested, ...(await prescanning) };
 
     serving().space.assertDirectoryExists();
-    const store = storeToLimit(serving().state.store, command);
-    if (store !== null && this.#backendQuota?.isExceededBy(command, store.retainedBytes)) {
+    const footprint = footprintOf(command);
+    // If the cluster is not the primary, the log returns the write's stored response or the error that takes precedence.
+    const store = this.#member.unavailableError(dependencyOfCommand(command)) === null ? serving().state.store : null;
+    if (store !== null && this.#backendQuota?.isExceededBy(footprint, store.retainedBytes)) {
       return this.#backendQuota.refuse(store.retainedBytes, options);
     }
-    const releaseQuotas = store?.usage.prefixes.length ? await this.#reserveQuotas(store, command, options) : null;
+    const releaseQuotas = store?.usage.prefixes.length ? await this.#reserveQuotas(store, footprint, options) : null;
     const releaseGrants: (() => void)[] = [];
     try {
-      if (store !== null) {
-        const granted = this.#leasesGrantedBy(command, store, options);
+      if (store !== null && footprint.mayGrantLease) {
+        const granted = command.kind === 'LeaseGrant' ? [command.id] : this.#leasesGrantedBy(footprint, store, options);
         for (const id of granted instanceof Promise ? await granted : granted)
           releaseGrants.push(this.#admitGrant(store, id, options));
       }
@@ -76,7 +86,7 @@ export class WriteAdmission {
         const refusal = await raiseFormatFor(command, serving(), options, this.#deps);
         if (refusal !== null) return refusal;
       }
-      return await this.#submitInTurn(command, options);
+      return await this.#submitInTurn(command, footprint, options);
     } catch (error) {
       throw error instanceof RequestError && error.code === 'no_space' ? noSpace(await this.#nameFullMembers()) : error;
     } finally {
@@ -130,11 +140,10 @@ export class WriteAdmission {
   }
 
   /** An increment grants no lease if its key has one, so open windows continue to count at the limit. */
-  #leasesGrantedBy(command: Command, store: Store, options: ProposalOptions): LeaseId[] | Promise<LeaseId[]> {
-    if (command.kind === 'LeaseGrant') return [command.id];
-    const uncertain = incrementsOf(command).filter(
-      ({ key, expiry }) => expiry !== null && !store.reads.cachedVersion(key.toString('latin1'), key)?.lease,
-    );
+  #leasesGrantedBy({ puts }: Footprint, store: Store, options: ProposalOptions): LeaseId[] | Promise<LeaseId[]> {
+    const uncertain = puts
+      .filter((put) => put.kind === 'Increment')
+      .filter(({ key, expiry }) => expiry !== null && !store.reads.cachedVersion(key.toString('latin1'), key)?.lease);
     if (uncertain.length === 0) return [];
     return this.#deps
       .readStore(this.#deps.serving(), options, ({ reads }) => reads.newestVersions(uncertain.map(({ key }) => key)))
@@ -148,19 +157,19 @@ export class WriteAdmission {
     return this.#leaseLimit.admitGrant(id, request?.client ?? clients.internal, usage);
   }
 
-  #reserveQuotas({ usage, timeMs }: Store, command: Command, options: ProposalOptions): Promise<() => void> {
+  #reserveQuotas({ usage, timeMs }: Store, footprint: Footprint, options: ProposalOptions): Promise<() => void> {
     const replica = this.#deps.serving();
     const newestVersions = (keys: readonly Buffer[]) =>
       this.#deps.readStore(replica, options, ({ reads }) => reads.newestVersions(keys));
     // Estimate the leader's clock as the timestamp of the last entry plus the time since it was applied.
     const leaderTimeMs = timeMs + this.#deps.clock.nowMs() - replica.writes.lastAppliedMs;
-    return this.quotas.reserve(command, { usage, newestVersions }, leaderTimeMs);
+    return this.quotas.reserve(footprint, { usage, newestVersions }, leaderTimeMs);
   }
 
-  #submitInTurn(command: Command, options: ProposalOptions): Promise<Result> {
+  #submitInTurn(command: Command, footprint: Footprint, options: ProposalOptions): Promise<Result> {
     const { writes, state, backpressure } = this.#deps.serving();
     const queue = this.#member.admission.writes;
-    const submitter = putsLongKey(command) ? this.#withIndexLimit(writes) : writes;
+    const submitter = putsLongKey(footprint) ? this.#withIndexLimit(writes) : writes;
     return submitInTurn(
       queue,
       submitter,
@@ -181,12 +190,4 @@ export class WriteAdmission {
   #assertIndexesFit(): Promise<void> {
     return assertIndexesFit(this.#deps.engine(), this.#member.admission.memory.limitBytes);
   }
-}
-
-/**
- * Null if no limit applies. Unless the cluster is the primary, the log returns a write's stored response or sends its
- * client to the primary, and a limit's error would hide both.
- */
-function storeToLimit(store: Store | null, command: Command): Store | null {
-  return store !== null && refuseUnavailable(store, dependencyOfCommand(command)) !== null ? null : store;
 }
