@@ -114,7 +114,7 @@ async function change(etcd: EtcdContext, wanted: MembershipChange, call: Call): 
   const retryForMs = etcd.reconfiguration === undefined ? 0 : etcd.limits.electionTimeoutMs;
   for (let waitedMs = 0; ; waitedMs += RETRY_MS) {
     try {
-      return (await etcd.memberOf(call).changeMembership(wanted, null, { timeoutMs: call.timeoutMs })).id;
+      return (await etcd.memberOf(call).perform('changeMembership', wanted, null, { timeoutMs: call.timeoutMs })).id;
     } catch (error) {
       if (!(error instanceof RequestError)) throw error;
       if (error.code === 'member_exists') throw etcdError('peerUrlExists');
@@ -153,7 +153,7 @@ async function membersForRoot(etcd: EtcdContext, call: Call): Promise<readonly M
 }
 
 async function listed(etcd: EtcdContext, call: Call): Promise<Members> {
-  const { membership } = await etcd.memberOf(call).cluster({ timeoutMs: call.timeoutMs });
+  const { membership } = await etcd.memberOf(call).perform('cluster', { timeoutMs: call.timeoutMs });
   return { header: headerMessage(etcd.header()), members: membersOf(etcd, membership) };
 }
 
@@ -205,7 +205,7 @@ async function idOf(etcd: EtcdContext, etcdId: bigint, call: Call): Promise<numb
   const member = etcd.memberOf(call);
   const known = ownMemberId(etcd.member.position().membership, etcdId);
   // This member may not have applied the addition yet.
-  const id = known ?? ownMemberId((await member.cluster({ timeoutMs: call.timeoutMs })).membership, etcdId);
+  const id = known ?? ownMemberId((await member.perform('cluster', { timeoutMs: call.timeoutMs })).membership, etcdId);
   if (id !== null && id !== 0) return id;
   member.require('administer');
   throw etcdError('memberNotFound');

@@ -88,7 +88,7 @@ async function range(etcd: EtcdContext, request: RangeRequest, call: Call): Prom
   const consistency = request.serializable ? 'serializable' : 'linearizable';
   if (consistency === 'linearizable') etcd.assertServesAllCalls(call);
   try {
-    const result = await etcd.memberOf(call).range(toRange(request), readOptions(etcd, call, consistency));
+    const result = await etcd.memberOf(call).perform('range', toRange(request), readOptions(etcd, call, consistency));
     return { header: etcd.header(result.revision), result };
   } catch (error) {
     const isProbe = error instanceof UnknownCertificateUser && etcd.hasEtcdFlags && isHealthRead(request);
@@ -136,7 +136,7 @@ async function txn(etcd: EtcdContext, request: DecodedTxn, call: Call): Promise<
       encodeItems,
     );
   call.markReadOnly();
-  const result = await etcd.memberOf(call).read(command, readOptions(etcd, call, consistency));
+  const result = await etcd.memberOf(call).perform('read', command, readOptions(etcd, call, consistency));
   if (result.kind === 'Failed') throw errorOfCode(result.code, result.message);
   return result;
 }
@@ -157,7 +157,7 @@ function readOptions(
 async function compact(etcd: EtcdContext, request: CompactionRequest, call: Call): Promise<Header> {
   const { revision } = await write(etcd, toCompact(request.revision), 'Compact', call);
   // Physical compaction of a large history is slow, so wait until the client's deadline.
-  if (request.physical) await untilAborted(etcd.memberOf(call).erased(), call);
+  if (request.physical) await untilAborted(etcd.memberOf(call).perform('erased'), call);
   return etcd.header(revision);
 }
 

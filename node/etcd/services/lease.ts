@@ -89,7 +89,7 @@ async function keepAlive(etcd: EtcdContext, id: bigint, call: Call): Promise<Kee
     const member = etcd.memberOf(call);
     // The store cannot encode a negative ID, so no lease has one.
     if (id < 0n) member.require('describeLease');
-    else ({ ttlSeconds } = await member.keepAlive(id, { timeoutMs: call.timeoutMs, request: call.request }));
+    else ({ ttlSeconds } = await member.perform('keepAlive', id, { timeoutMs: call.timeoutMs, request: call.request }));
   } catch (error) {
     if (!isGone(error)) throw error;
   }
@@ -102,7 +102,7 @@ async function timeToLive(etcd: EtcdContext, id: bigint, withKeys: boolean, call
     const member = etcd.memberOf(call);
     // `timeToLive` has waited for the quorum when the keys are read.
     const options = { timeoutMs: call.timeoutMs, request: call.request, consistency: 'serializable' } as const;
-    const { lease, remainingMs } = await member.timeToLive(id, options);
+    const { lease, remainingMs } = await member.perform('timeToLive', id, options);
     return {
       header: headerMessage(etcd.header()),
       ID: id,

@@ -40,7 +40,7 @@ export async function rangeStream(
 
 /** The connection accounts for the result from the time it is sent. */
 function read(etcd: EtcdContext, range: Range, options: ReadOptions, call: Call): Promise<RangeResult> {
-  return call.request.releaseAfter(() => etcd.memberOf(call).range(range, options));
+  return call.request.releaseAfter(() => etcd.memberOf(call).perform('range', range, options));
 }
 
 async function streamParts(
@@ -81,7 +81,9 @@ async function streamSorted(
   send: Send<RangePart>,
 ): Promise<void> {
   const { memory, clock } = etcd.member.admission;
-  const whole = await etcd.memberOf(call).range(range, { ...options, maxHeldBytes: maxHeldResultBytes(memory) });
+  const whole = await etcd
+    .memberOf(call)
+    .perform('range', range, { ...options, maxHeldBytes: maxHeldResultBytes(memory) });
   const pages = whole.encoded === undefined ? encodedItemsOf(whole) : chunksOf(whole.encoded);
   let partKeys = FIRST_PART_KEYS;
   // The last part is withheld, because it carries the totals.

@@ -19,7 +19,7 @@ export async function write<K extends Kind>(
   call: Call,
   options: WriteOptions = whileCallLasts(call),
 ): Promise<ResultOf<K>> {
-  const result = await etcd.memberOf(call).propose(command, options);
+  const result = await etcd.memberOf(call).perform('propose', command, options);
   if (result.kind === 'Failed') throw errorOfCode(result.code, result.message);
   if (result.kind !== kind) throw new Error(`unexpected result ${result.kind} for ${command.kind}`);
   return result as ResultOf<K>;

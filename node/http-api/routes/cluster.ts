@@ -103,14 +103,14 @@ export async function status(exchange: Exchange): Promise<void> {
 
 export async function cluster(exchange: Exchange): Promise<void> {
   const options = requestOptions(exchange.query(commonParameters), exchange);
-  const { clusterId: cluster_id, membership } = await exchange.member.cluster(options);
+  const { clusterId: cluster_id, membership } = await exchange.member.perform('cluster', options);
   const response: ApiCluster = { cluster_id, ...membershipToJson(membership) };
   if (membership.etcdCluster) response.etcd_cluster_id = etcdClusterId({ clusterId: cluster_id, membership });
   exchange.json(200, response);
 }
 
 export async function leaderView(exchange: Exchange): Promise<void> {
-  const view = await exchange.member.leaderView(requestOptions(exchange.query(commonParameters), exchange));
+  const view = await exchange.member.perform('leaderView', requestOptions(exchange.query(commonParameters), exchange));
   const response: ApiLeaderView = {
     member_id: view.memberId,
     uptime_seconds: view.uptimeSeconds,
@@ -126,7 +126,7 @@ export async function leaderView(exchange: Exchange): Promise<void> {
 export async function bootstrap(exchange: Exchange): Promise<void> {
   exchange.query(noParameters);
   const body = await readBodyAs(exchange, bodies.bootstrap);
-  const record = await exchange.member.bootstrap({
+  const record = await exchange.member.perform('bootstrap', {
     clusterId: body.cluster_id,
     founders: body.founders.map((initialMember) => ({
       id: initialMember.id,
@@ -145,7 +145,7 @@ export async function bootstrap(exchange: Exchange): Promise<void> {
 export async function join(exchange: Exchange): Promise<void> {
   exchange.query(noParameters);
   const body = await readBodyAs(exchange, bodies.join);
-  await exchange.member.join({
+  await exchange.member.perform('join', {
     clusterId: body.cluster_id,
     memberId: body.member_id,
     incarnation: body.incarnation,
@@ -157,7 +157,7 @@ export async function join(exchange: Exchange): Promise<void> {
 export async function recover(exchange: Exchange): Promise<void> {
   exchange.query(noParameters);
   const body = await readBodyAs(exchange, bodies.recover);
-  await exchange.member.recover({ clusterId: body.cluster_id, nonce: body.nonce });
+  await exchange.member.perform('recover', { clusterId: body.cluster_id, nonce: body.nonce });
   exchange.json(200, ok);
 }
 
@@ -219,7 +219,9 @@ export async function replaceVoters(exchange: Exchange): Promise<void> {
 export async function transferLeader(exchange: Exchange): Promise<void> {
   const options = requestOptions(exchange.query(commonParameters), exchange);
   const body = await readBodyAs(exchange, bodies.transfer, {});
-  const response: ApiTransferResponse = { leader: await exchange.member.transferLeader(body.to ?? null, options) };
+  const response: ApiTransferResponse = {
+    leader: await exchange.member.perform('transferLeader', body.to ?? null, options),
+  };
   exchange.json(200, response);
 }
 
@@ -231,7 +233,7 @@ function changeMembership(
   expected: number | undefined,
 ): Promise<{ readonly id: number; readonly configIndex: number }> {
   const options = requestOptions(exchange.query(commonParameters), exchange);
-  return exchange.member.changeMembership(change, expected ?? null, options);
+  return exchange.member.perform('changeMembership', change, expected ?? null, options);
 }
 
 function sendConfig(exchange: Exchange, { configIndex }: { readonly configIndex: number }): void {

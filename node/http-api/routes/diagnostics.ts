@@ -42,7 +42,7 @@ export async function top(exchange: Exchange): Promise<void> {
     })),
     ...load,
     running_requests: running.slice(0, limit).map((request) => describeRequest(request, clock.nowMs())),
-    lagging_watches: exchange.member.laggingWatches(limit).map((watch) => ({
+    lagging_watches: exchange.member.perform('laggingWatches', limit).map((watch) => ({
       client: watch.client.address,
       user: displayUser(watch.client.user),
       ...displayRange(watch.range),

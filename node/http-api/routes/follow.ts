@@ -87,7 +87,7 @@ export async function follow(exchange: Exchange): Promise<void> {
   const command: Follow = { kind: 'Follow', source, revision, mayLack, auth: body.auth ?? null };
   const { member } = exchange;
   if (source === etcdClusterId(exchange.api.member.position())) throw invalid('a cluster cannot follow itself');
-  const result = await member.propose(command, options);
+  const result = await member.perform('propose', command, options);
   if (result.kind === 'Failed') throw refusalOf(result);
   if (result.kind !== 'Follow') throw new Error(`unexpected result ${result.kind} for a Follow command`);
   exchange.json(200, { ...followedBy(exchange), source, revision: result.revision });
@@ -104,7 +104,7 @@ export async function changeReplication(exchange: Exchange): Promise<void> {
     throw new RequestError('follower', `this is not cluster ${body.cluster}: it was not fenced`);
   }
   const command = replicateCommand(body, Date.now());
-  const result = await member.propose(command, options);
+  const result = await member.perform('propose', command, options);
   if (result.kind === 'Failed') throw refusalOf(result);
   exchange.json(200, followedBy(exchange));
 }
@@ -113,7 +113,7 @@ export async function replay(exchange: Exchange): Promise<void> {
   const { member } = exchange;
   const options = requestOptions(exchange.query(parameters), exchange);
   const replays = replaysIn(await exchange.readBody(MAX_BODY_BYTES), exchange);
-  const results = await Promise.all(replays.map((command) => member.propose(command, options)));
+  const results = await Promise.all(replays.map((command) => member.perform('propose', command, options)));
   for (const result of results) if (result.kind === 'Failed') throw refusalOf(result);
   const last = results.at(-1)!;
   if (last.kind !== 'Follow') throw new Error(`unexpected result ${last.kind} for a Replay command`);

@@ -36,8 +36,8 @@ export async function history(exchange: Exchange): Promise<void> {
   const options = readOptions(query, exchange);
   const bounds = { minRevision: minRevision ?? 1, maxRevision: maxRevision ?? Number.POSITIVE_INFINITY };
   const { revision, changes, next } = await (keys.rangeEnd === null && minRevision === null && maxRevision === null
-    ? member.history(keys.key, page, options)
-    : member.rangeHistory(keys, { ...page, ...bounds }, options));
+    ? member.perform('history', keys.key, page, options)
+    : member.perform('rangeHistory', keys, { ...page, ...bounds }, options));
   if (response.destroyed) throw new ClientGone();
   const reply: ApiHistory = { revision, changes: changes.map(changeToJson) };
   if (next !== null) reply.cursor = `${next.revision}.${next.sub}`;

@@ -71,7 +71,11 @@ export async function serveKeyInPath(call: Call): Promise<void> {
 export async function getKey(call: Call, keys: Keys, query: Query): Promise<void> {
   const revision = query.integer('revision', 1) ?? 0;
   const conditions = preconditions(call.request.headers, 'Read');
-  const { items, revision: storeRevision } = await call.member.range(rangeOf(keys, revision), readOptions(query, call));
+  const { items, revision: storeRevision } = await call.member.perform(
+    'range',
+    rangeOf(keys, revision),
+    readOptions(query, call),
+  );
   const item = items[0];
   // Check for a missing key first: preconditions are ignored if the request would fail without them (RFC 9110, section
   // 13.2.1).

@@ -53,7 +53,7 @@ export async function getRange(exchange: Exchange): Promise<void> {
     countOnly,
     skipsCount,
   };
-  const result = await exchange.member.range(page, {
+  const result = await exchange.member.perform('range', page, {
     ...readOptions(query, exchange),
     encode: itemsToJson,
     maxHeldBytes: exchange.maxHeldBytes,

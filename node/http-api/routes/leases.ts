@@ -65,7 +65,7 @@ export async function leaseStatus(exchange: Exchange, parameters: LeaseParameter
   const id = leaseOf(parameters);
   const withKeys = query.flag('keys', false);
   const options = requestOptions(query, exchange);
-  const { lease, remainingMs } = await exchange.member.timeToLive(id, {
+  const { lease, remainingMs } = await exchange.member.perform('timeToLive', id, {
     ...options,
     needsPrimary: exchange.needsPrimary,
   });
@@ -93,7 +93,7 @@ function keysToJson(keys: readonly Buffer[]): { text: Buffer; base64: Buffer; le
 export async function keepLeaseAlive(exchange: Exchange, parameters: LeaseParameters): Promise<void> {
   const id = leaseOf(parameters);
   const options = requestOptions(exchange.query(grantParameters), exchange);
-  const { ttlSeconds } = await exchange.member.keepAlive(id, options);
+  const { ttlSeconds } = await exchange.member.perform('keepAlive', id, options);
   const response: ApiKeepAliveResponse = { id: String(id), ttl_seconds: ttlSeconds };
   exchange.json(200, response);
 }

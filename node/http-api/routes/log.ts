@@ -22,7 +22,7 @@ export async function log(exchange: Exchange): Promise<void> {
   // If the leader is lost, end the stream without an error. All entries sent so far are committed and stay valid.
   const remove = api.streams.add({ end, leaderLost: end });
   try {
-    const pieces = await exchange.member.readLog(from, ended.signal);
+    const pieces = await exchange.member.perform('readLog', from, ended.signal);
     if (response.destroyed) throw new ClientGone();
     exchange.beginStream(200, [
       'Content-Type',

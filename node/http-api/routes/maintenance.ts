@@ -47,7 +47,9 @@ export async function hash(exchange: Exchange): Promise<void> {
   const revision = exchange.query(hashParameters).integer('revision', 1);
   if (revision === null) throw invalid("'revision' is missing: specify the revision at which to hash the keys");
   const { api, member, clientRequest } = exchange;
-  const agreed = await clientRequest.runIn(api.member.admission.quorumHashes, () => member.quorumHash(revision));
+  const agreed = await clientRequest.runIn(api.member.admission.quorumHashes, () =>
+    member.perform('quorumHash', revision),
+  );
   const reply: ApiHash = { revision, hash: agreed };
   exchange.json(200, reply);
 }
@@ -67,7 +69,9 @@ export async function snapshot(exchange: Exchange): Promise<void> {
       exchange.api.member.assertHasLeader();
       await exchange.api.member.readBarrier(options);
     }
-    const source = await exchange.member.openSnapshot({ mayBeOutdated: options.consistency === 'serializable' });
+    const source = await exchange.member.perform('openSnapshot', {
+      mayBeOutdated: options.consistency === 'serializable',
+    });
     try {
       await sendSnapshot(exchange, source, format === 'etcd');
     } finally {

@@ -30,7 +30,7 @@ export async function propose(
   const proposeAs = async (path: string): Promise<Exclude<Result, Failed>> => {
     const options = writeOptions(key, { method: method!, path, query, ifMatch, ifNoneMatch, body }, call);
     const isLookup = headers[RETRY_AGE_HEADER] !== undefined && (await mayRepeatSourceWrite(call, command, options));
-    const result = await call.member.propose(command, { ...options, isWanted, encode, isLookup });
+    const result = await call.member.perform('propose', command, { ...options, isWanted, encode, isLookup });
     if (result.kind !== 'Failed') return result;
     if (!isLookup || result.code !== 'invalid_request') throw refusalOf(result);
     throw new RequestError(

@@ -10,7 +10,7 @@ const parameters: ReadonlySet<string> = new Set(['at', ...readParameters]);
 export async function revisionAt(exchange: Exchange): Promise<void> {
   const query = exchange.query(parameters);
   const wallMs = parseTime(query.text('at'));
-  const found = await exchange.member.revisionAt(wallMs, readOptions(query, exchange));
+  const found = await exchange.member.perform('revisionAt', wallMs, readOptions(query, exchange));
   if (!found.isKnown) {
     const { compactedRevision: compacted_revision, oldestWallMs } = found;
     const reach =

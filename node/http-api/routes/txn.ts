@@ -46,7 +46,7 @@ async function proposeOrRead(call: Call, command: Txn, query: Query, body: Buffe
     const written = await propose(call, command, query, body, itemsToJson);
     return written.kind === 'Txn' ? encodeWriteResult(written, command, call.clientRequest, itemsToJson) : written;
   }
-  const result = await call.member.read(command, {
+  const result = await call.member.perform('read', command, {
     ...requestOptions(query, call),
     consistency: 'linearizable',
     needsPrimary: call.needsPrimary,

@@ -37,7 +37,7 @@ export async function watch(exchange: Exchange): Promise<void> {
     skipDeletes: query.flag('skip_deletes', false),
   };
   exchange.api.member.assertHasLeader();
-  const source = await exchange.member.watch(options);
+  const source = await exchange.member.perform('watch', options);
   const end = Promise.withResolvers<void>();
   let stream: EventStream;
   try {

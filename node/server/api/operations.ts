@@ -13,7 +13,7 @@ import {
 } from '../../store/cluster/index.ts';
 import { mainRangeOf } from '../../store/commands/index.ts';
 import type { Keys, Range } from '../../store/types.ts';
-import type { Operations, PrimaryOption, ReadOptions } from './types.ts';
+import type { Operations, PrimaryOption, ReadOptions, RequestOptions } from './types.ts';
 
 /** Where an operation takes effect. Every operation is checked when it starts. This decides when it is checked again. */
 export type Effect =
@@ -30,10 +30,13 @@ export type Effect =
   /** On the leader, or in an entry that the leader proposes. The call names its proposer. */
   | 'Leader';
 
-export type Rule<Args extends readonly unknown[]> = {
+/** The checks of `Log` and `Leader` use the request's options and add the proposer, so these must be the last argument. */
+type EffectsFor<Args> = Args extends [...unknown[], RequestOptions] ? Effect : Exclude<Effect, 'Log' | 'Leader'>;
+
+export type Rule<Args extends readonly unknown[], Effects extends Effect = EffectsFor<Args>> = {
   /** Null if the operation is open to all clients. */
   readonly needs: Needs | ((...args: Args) => Needs) | null;
-  readonly effect: Effect;
+  readonly effect: Effects;
   /** Decides what the operation does on a standby, a fenced source or a replaced cluster. */
   readonly dependsOn: Dependency | ((...args: Args) => Dependency);
   /** The keys that diagnostics show for the request. */

@@ -17,80 +17,48 @@ import {
   permits,
   toAccess,
 } from '../../store/cluster/index.ts';
-import { type AuthState, acceptsWrites, sourceOf, type User } from '../../store/commands/index.ts';
+import { type AuthState, acceptsWrites, sourceOf } from '../../store/commands/index.ts';
 import type { EncodeKeys, Keys, Lease, LeaseId, Proposer, Sized } from '../../store/types.ts';
-import { HANDLER_NEEDS, OPERATIONS, type Rule } from '../api/operations.ts';
+import { type Effect, HANDLER_NEEDS, OPERATIONS, type Rule } from '../api/operations.ts';
 import type { Member, Operations, ProposalOptions, ReadOptions, RequestOptions, WatchOptions } from '../api/types.ts';
+import { CallerIdentity, type Credentials, recordUser, UnknownCertificateUser } from './caller-identity.ts';
 import { describeAttachedKey, describeKeys, permissionDenied, rootRequired } from './permission-errors.ts';
 import { AuthenticationRequired, CertificateRequired, Restricted } from './restriction-errors.ts';
-import { streamsEndMs } from './short-lived-tokens.ts';
-import type { Tokens } from './user-tokens.ts';
 
-export { CertificateRequired, Restricted };
+export { CertificateRequired, type Credentials, Restricted, UnknownCertificateUser };
 
 /** Diagnostics show only the start of a key. */
 const MAX_RECORDED_KEY_BYTES = 1024;
-
-/** The caller's credentials. Both the token and the certificate are optional. */
-export type Credentials = {
-  readonly token: () => string | undefined;
-  /** The common name of the client certificate, if the trusted CA issued it. It can be empty. */
-  readonly certificateName: () => string | null;
-  /** The wall-clock time, which is comparable between members. Token expiry is based on it. */
-  readonly nowMs: () => number;
-  readonly tokens: Tokens;
-  /** `--require-auth`: the caller is rejected while authentication is disabled. */
-  readonly areRequired?: boolean;
-  /** Why the caller lacks a certificate, if the member requires one while authentication is disabled. */
-  readonly certificateProblem?: string | null;
-  /** As in etcd, an established watch continues after its user's password has changed. */
-  readonly watchesOutlivePassword?: boolean;
-};
 
 /** Whether the caller is an administrator in this state. @throws if it must be one and is not */
 export type AdminCheck = (state: AuthState) => boolean;
 
 export type AdminCredentials = { readonly hasToken: boolean; readonly check: AdminCheck };
 
+/** The other two operations also check the keys that they find, so they have their own methods. */
+type PlainOperation = Exclude<keyof Operations, 'leases' | 'leaseKeys'>;
+type AnyRule = Rule<unknown[], Effect>;
+const RULES = OPERATIONS as Readonly<Record<keyof Operations, AnyRule>>;
 /** One request for an operation of the table. */
-type Invocation = { readonly name: keyof Operations; readonly rule: Rule<unknown[]>; readonly args: unknown[] };
+type Invocation = { readonly name: keyof Operations; readonly rule: AnyRule; readonly args: unknown[] };
 type HandlerWork = keyof typeof HANDLER_NEEDS;
 
 /** A call to the leader is repeated if users or roles change between its check and its effect. */
 const MAX_LEADER_ATTEMPTS = 3;
-const CONFIRMATION: RequestOptions = { timeoutMs: 60_000 };
 /** A stream has no timeout of its own. */
 const STREAM_RECHECK: RequestOptions = { timeoutMs: 5000 };
-const TOKEN_REQUIRED = 'authentication is enabled: send a token from POST /v3/auth/authenticate';
 
-class Caller {
+export class AuthorizedMember {
   readonly #member: Member;
   readonly #credentials: Credentials;
   /** Receives the caller's name and keys, for diagnostics. */
   readonly #request: ClientRequest;
   #watchCount = 0;
-  /** The user and the signing key at the last verification. It is cached, so that a request outlives its token's TTL. */
-  #verified: { readonly user: User; readonly tokenKey: string } | null = null;
-  /**
-   * A stream is established once its token has passed in a state that was current during the request. Only then does it
-   * outlive its token, because a lagging member accepts tokens that were revoked before the request.
-   */
-  #stream: 'Unconfirmed' | 'Confirming' | 'Established' = 'Unconfirmed';
-  #streamEndMs: number | undefined;
+  /** Created on demand, so that a request without authentication does not pay for it. */
+  #knownIdentity: CallerIdentity | null = null;
   #adminCheck: AdminCheck | null = null;
   /** The checks that `recheck` repeats. */
   #lasting: Map<string, () => void> | null = null;
-
-  static {
-    for (const [name, rule] of Object.entries(OPERATIONS) as [keyof Operations, Rule<unknown[]>][]) {
-      if (name in Caller.prototype) continue;
-      Object.defineProperty(Caller.prototype, name, {
-        value(this: Caller, ...args: unknown[]): unknown {
-          return this.#perform({ name, rule, args });
-        },
-      });
-    }
-  }
 
   constructor(member: Member, credentials: Credentials, request: ClientRequest) {
     this.#member = member;
@@ -124,18 +92,23 @@ class Caller {
   /** Repeats the checks that last for the whole request. Call before sending a response or a chunk. */
   recheck(): void {
     if (this.#lasting !== null) for (const check of this.#lasting.values()) check();
-    if (this.#request.isStream) this.#establishStream();
+    if (this.#request.isStream) this.#knownIdentity?.establishStream(this.#member);
   }
 
   /** Checks that the credential of a watch stream still holds, as each batch of events does. @throws RequestError */
   recheckWatcher(): void {
     const state = this.#member.auth();
     this.#check(state, ANY_USER);
-    this.#checkPassword(state);
+    this.#knownIdentity?.checkPassword(state);
+  }
+
+  /** Runs an operation of the member, with the checks that its row in api/operations.ts names. */
+  perform<N extends PlainOperation>(name: N, ...args: Parameters<Operations[N]>): ReturnType<Operations[N]> {
+    return this.#perform(invocationOf(name, args)) as ReturnType<Operations[N]>;
   }
 
   async leases(options: ReadOptions): Promise<readonly Lease[]> {
-    const leases = await this.#perform(invocationOf('leases', options));
+    const leases = await this.#perform(invocationOf('leases', [options]));
     // As in etcd, list all leases or none, because a filtered list would look complete.
     if (!this.#mayDoAll) await this.leaseKeys(null, () => [], { ...options, consistency: 'serializable' });
     return leases as readonly Lease[];
@@ -150,7 +123,7 @@ class Caller {
       this.#checkAttached(keys, 'Read', lease);
       return encode(keys);
     };
-    return this.#read(invocationOf('leaseKeys', lease, checkAndEncode, options)) as Promise<Page[]>;
+    return this.#read(invocationOf('leaseKeys', [lease, checkAndEncode, options])) as Promise<Page[]>;
   }
 
   #perform(invocation: Invocation): unknown {
@@ -174,10 +147,7 @@ class Caller {
     }
   }
 
-  /**
-   * Only the primary's users are current. Another cluster's denial would keep a client from the primary, which may know
-   * the client's token or permission.
-   */
+  /** The error that takes precedence, if the caller would be denied. The primary may know its token or permission. */
   #replaceDenial(invocation: Invocation): RequestError | null {
     const {
       rule: { dependsOn, needs },
@@ -245,8 +215,8 @@ class Caller {
     const check = (): void => {
       const state = this.#member.servingAuth();
       this.#check(state, needs);
-      if (isWatch) this.#checkPassword(state);
-      this.#establishStream();
+      if (isWatch) this.#knownIdentity?.checkPassword(state);
+      this.#knownIdentity?.establishStream(this.#member);
     };
     const source = (await this.#run(invocation, isWatch ? { beforeBatch: check } : undefined)) as { close?(): unknown };
     try {
@@ -260,32 +230,6 @@ class Caller {
     // The other streams are snapshots and the log, which only administrators may read.
     if (!isWatch) this.#request.client.isAdministrator = true;
     return source;
-  }
-
-  /**
-   * After a leak, users change the password and then the stored secrets, which the old password's watch must not
-   * deliver. A call that waits for a lock also watches, but delivers nothing and keeps its place in the queue.
-   */
-  #checkPassword(state: AuthState): void {
-    if (this.#stream !== 'Established' || !state.isEnabled) return;
-    if (!this.#request.isStream || this.#credentials.watchesOutlivePassword) return;
-    if (this.#userIn(state, false).passwordHash !== this.#verified!.user.passwordHash)
-      throw unauthenticated("the user's password has changed: log in again");
-  }
-
-  /** The stream does not wait for this, because it must work without a quorum. After a failure, its next check retries. */
-  #establishStream(): void {
-    if (this.#stream !== 'Unconfirmed' || this.#verified === null || this.#credentials.token() === undefined) return;
-    this.#stream = 'Confirming';
-    this.#member
-      .readBarrier(CONFIRMATION)
-      .then(() => {
-        this.#userIn(this.#member.servingAuth(), false);
-        this.#stream = 'Established';
-      })
-      .catch(() => {
-        this.#stream = 'Unconfirmed';
-      });
   }
 
   /** Not an async function, so that a write without authentication costs no extra promise. */
@@ -312,7 +256,7 @@ class Caller {
   async #callLeader(invocation: Invocation): Promise<unknown> {
     const needs = needsOf(invocation);
     this.#check(this.#member.auth(), needs);
-    if (this.#request.isStream) this.#establishStream();
+    if (this.#request.isStream) this.#knownIdentity?.establishStream(this.#member);
     for (let attempt = 1; ; attempt += 1) {
       // Administration is rare, so it can afford to start from the newest state.
       if (attempt > 1 || needs.rank === 'Root') await this.#member.readBarrier(optionsOf(invocation));
@@ -339,7 +283,7 @@ class Caller {
     }
     const proposer = proposerIn(checkedIn);
     for (const lease of needs.leases) if (!this.#mayDoAll) await this.#checkLease(lease, invocation);
-    return this.#runAs(proposer, this.#verified?.user.name ?? null, invocation);
+    return this.#runAs(proposer, this.#knownIdentity?.userName ?? null, invocation);
   }
 
   #runAs(proposer: Proposer, user: string | null, invocation: Invocation): Promise<unknown> {
@@ -363,8 +307,8 @@ class Caller {
       return;
     }
     const { rank, keys, exempts, acceptsAnyCertificate } = 'rule' in asked ? needsOf(asked) : asked;
-    if (acceptsAnyCertificate && this.#unknownUserIn(state) !== null) return;
-    const user = this.#userIn(state, keys.length > 0);
+    if (acceptsAnyCertificate && this.#identity.unknownUserIn(state) !== null) return;
+    const user = this.#identity.userIn(state, keys.length > 0);
     if (rank === 'Root' && !isRoot(state, user.name) && !exempts?.(user)) throw rootRequired(user.name);
     const missing = keys.find((need) => !permits(state, user.name, need));
     if (missing !== undefined)
@@ -405,80 +349,27 @@ class Caller {
     // One permission usually covers all keys of a lease. Its keep-alives then need not wait for a large read.
     const maySkip = (span: Keys): boolean => {
       const state = this.#member.auth();
-      return !state.isEnabled || permits(state, this.#userIn(state, true).name, { ...span, right: 'Write' });
+      return !state.isEnabled || permits(state, this.#identity.userIn(state, true).name, { ...span, right: 'Write' });
     };
     const options = { ...optionsOf(invocation), isForKeepAlive: invocation.name === 'keepAlive' };
     await this.#member.leaseKeys(lease, check, { ...options, maySkip, consistency: 'linearizable' });
   }
 
+  get #identity(): CallerIdentity {
+    this.#knownIdentity ??= new CallerIdentity(this.#credentials, this.#request);
+    return this.#knownIdentity;
+  }
+
   get #mayDoAll(): boolean {
     const state = this.#member.auth();
-    return !state.isEnabled || this.isAdministrator || isRoot(state, this.#userIn(state, false).name);
+    return !state.isEnabled || this.isAdministrator || isRoot(state, this.#identity.userIn(state, false).name);
   }
 
   #recordRange(range: Keys | null): void {
     this.#request.range ??= range && truncateRange(range);
-    if (!this.#member.auth().isEnabled) this.#recordUser(this.#credentials.certificateName() || null);
-  }
-
-  #recordUser(name: string | null): void {
-    this.#request.user = name;
-    this.#request.client.user = name;
-  }
-
-  #userIn(state: AuthState, concernsKeys: boolean): User {
-    if (this.#verified !== null) {
-      const { user, tokenKey } = this.#verified;
-      const known = state.users.find(({ name }) => name === user.name);
-      if (known === undefined) throw unauthenticated('the user was deleted');
-      if (this.#request.isStream) this.#checkStreamEnd();
-      if (this.#stream === 'Established' || (known.changedAt === user.changedAt && state.tokenKey === tokenKey))
-        return known;
-    }
-    const { token: given, certificateName, nowMs, tokens } = this.#credentials;
-    const token = given();
-    const user =
-      token === undefined
-        ? state.users.find(({ name }) => name === certificateName())
-        : tokens.userOf(state, token, nowMs(), concernsKeys);
-    if (!user) {
-      const unknown = this.#unknownUserIn(state);
-      if (unknown === null) throw unauthenticated(TOKEN_REQUIRED);
-      this.#request.authFailure = { kind: 'Certificate', user: unknown };
-      throw new UnknownCertificateUser();
-    }
-    this.#verified = { user, tokenKey: state.tokenKey };
-    this.#recordUser(user.name);
-    return user;
-  }
-
-  #checkStreamEnd(): void {
-    const { token: given, nowMs } = this.#credentials;
-    if (this.#streamEndMs === undefined) {
-      const token = given();
-      this.#streamEndMs = token === undefined ? Number.POSITIVE_INFINITY : streamsEndMs(token);
-    }
-    if (nowMs() >= this.#streamEndMs) throw unauthenticated('the short-lived token has expired: log in again');
-  }
-
-  /** The certificate's name, if it is the request's only credential and no user has it. */
-  #unknownUserIn({ users }: AuthState): string | null {
-    const { token, certificateName } = this.#credentials;
-    const name = token() === undefined ? certificateName() : null;
-    return users.some((user) => user.name === name) ? null : name;
+    if (!this.#member.auth().isEnabled) recordUser(this.#request, this.#credentials.certificateName() || null);
   }
 }
-
-/** To the client, this looks like missing credentials, so that a client with a password logs in. */
-export class UnknownCertificateUser extends RequestError {
-  constructor() {
-    super('unauthenticated', TOKEN_REQUIRED);
-  }
-}
-
-/** TypeScript cannot see the methods that the static block creates from the table. */
-export type AuthorizedMember = Caller & Operations;
-export const AuthorizedMember = Caller as new (...args: ConstructorParameters<typeof Caller>) => AuthorizedMember;
 
 /** Whether the error says that the caller lacks a permission. */
 export function isRefusal(error: unknown): error is RequestError {
@@ -496,8 +387,8 @@ function isDenial(error: unknown): boolean {
   );
 }
 
-function invocationOf(name: keyof Operations, ...args: unknown[]): Invocation {
-  return { name, rule: OPERATIONS[name] as Rule<unknown[]>, args };
+function invocationOf<N extends keyof Operations>(name: N, args: Parameters<Operations[N]>): Invocation {
+  return { name, rule: RULES[name], args };
 }
 
 function needsOf({ rule: { needs }, args }: Invocation): Needs {
@@ -506,10 +397,6 @@ function needsOf({ rule: { needs }, args }: Invocation): Needs {
 
 function optionsOf({ args }: Invocation): RequestOptions {
   return args.at(-1) as RequestOptions;
-}
-
-function unauthenticated(message: string): RequestError {
-  return new RequestError('unauthenticated', message);
 }
 
 /** A stream outlives its refused and canceled watches, whose keys are no longer charged. */

@@ -33,7 +33,7 @@ test('a keep-alive does not scan the keys of a large lease, but still needs perm
     tokens: new SimpleTokens(),
   };
   const keepAlive = () =>
-    new AuthorizedMember(member, credentials, request).keepAlive(7n, { timeoutMs: 1000, request });
+    new AuthorizedMember(member, credentials, request).perform('keepAlive', 7n, { timeoutMs: 1000, request });
   await keepAlive();
   assert.equal(request.rowsScanned, 0);
   await propose(put('b', '', { lease: 7n }));

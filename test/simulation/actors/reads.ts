@@ -17,7 +17,9 @@ export async function readChecked(
 ): Promise<RangeResult | null> {
   const floor = options.consistency === 'linearizable' ? oracle.floor() : 0;
   const response = await call(world, machine, MAX_WAIT_MS, (member) =>
-    serve(member, ROOT, ({ member: checked, call: { request } }) => checked.range(range, { ...options, request })),
+    serve(member, ROOT, ({ member: checked, call: { request } }) =>
+      checked.perform('range', range, { ...options, request }),
+    ),
   );
   if (response.kind === 'Answered') {
     oracle.returnedRange(range, response.value, floor);

@@ -71,7 +71,9 @@ export class RestrictedClient {
     const revision = this.#cluster.observers.oracle.floor() - this.#random.integer(10, 50);
     if (revision <= 0) return;
     const start = this.#permissions.now();
-    const result = await this.#ask(machine, caller, (member) => member.propose({ kind: 'Compact', revision }, OPTIONS));
+    const result = await this.#ask(machine, caller, (member) =>
+      member.perform('propose', { kind: 'Compact', revision }, OPTIONS),
+    );
     if (result?.kind === 'Compact') this.#permissions.served('a compaction', caller, 'Root', start);
   }
 
@@ -79,7 +81,9 @@ export class RestrictedClient {
     const range = { ...rangeOf(keysUnder(this.#random.pick(['k', 'k1', 'kp/0/']))), limit: 3 };
     const consistency = this.#random.pick(['linearizable', 'serializable'] as const);
     const start = consistency === 'linearizable' ? this.#permissions.now() : 0;
-    const result = await this.#ask(machine, caller, (member) => member.range(range, { ...OPTIONS, consistency }));
+    const result = await this.#ask(machine, caller, (member) =>
+      member.perform('range', range, { ...OPTIONS, consistency }),
+    );
     if (result === null) return;
     const first = Math.max(start, this.#permissions.at(result.revision));
     this.#permissions.served(`a ${consistency} read`, caller, { ...range, right: 'Read' }, first);
@@ -87,7 +91,7 @@ export class RestrictedClient {
 
   async #snapshot(machine: Machine, caller: Caller): Promise<void> {
     const header = await this.#ask(machine, caller, async (member) => {
-      const source = await member.openSnapshot();
+      const source = await member.perform('openSnapshot');
       await source.close();
       return source.header;
     });
@@ -95,7 +99,7 @@ export class RestrictedClient {
   }
 
   async #hash(machine: Machine, caller: Caller): Promise<void> {
-    const hash = await this.#ask(machine, caller, (member) => member.hash(0));
+    const hash = await this.#ask(machine, caller, (member) => member.perform('hash', 0));
     if (hash !== null) this.#permissions.served('a hash', caller, 'Root', this.#permissions.at(hash.revision));
   }
 
@@ -104,7 +108,9 @@ export class RestrictedClient {
     const { oracle } = this.#cluster.observers;
     const reading = new AbortController();
     const last = await this.#ask(machine, caller, async (member) => {
-      for await (const entries of readLogChunks(await member.readLog(oracle.history.lastIndex, reading.signal))) {
+      for await (const entries of readLogChunks(
+        await member.perform('readLog', oracle.history.lastIndex, reading.signal),
+      )) {
         member.recheck();
         if (entries.length > 0) return entries.at(-1)!;
       }

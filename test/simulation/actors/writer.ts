@@ -55,7 +55,7 @@ export class Writer {
       world.trace.add(`client ${this.#name} ${machine.name} ${command.kind} ${values}`);
       const response = await call(world, machine, MAX_WAIT_MS, (member) =>
         serve(member, caller, ({ member: checked, call: { request } }) =>
-          checked.propose(command, { ...options, request }),
+          checked.perform('propose', command, { ...options, request }),
         ),
       );
       world.trace.add(`client ${this.#name} ${command.kind} ${describe(response)}`);

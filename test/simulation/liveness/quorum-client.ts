@@ -61,7 +61,7 @@ export class QuorumClient {
     const floor = oracle.floor();
     const options = { timeoutMs: this.#timeoutMs, consistency: 'linearizable' } as const;
     for (;;) {
-      const result = await this.#attempt(({ member }) => member.range(range(key), options));
+      const result = await this.#attempt(({ member }) => member.perform('range', range(key), options));
       if (result !== null) return oracle.returnedRange(range(key), result, floor);
     }
   }
@@ -83,7 +83,11 @@ export class QuorumClient {
     for (let failures = 0; !this.#cluster.isOver;) {
       const askedMs = world.nowMs;
       const machine = this.#quorum[failures % this.#quorum.length]!;
-      const result = await this.#send(machine, ({ member }) => member.keepAlive(LEASE, { timeoutMs }), timeoutMs);
+      const result = await this.#send(
+        machine,
+        ({ member }) => member.perform('keepAlive', LEASE, { timeoutMs }),
+        timeoutMs,
+      );
       if (result === null) {
         failures += 1;
         await sleep(world, plan.heartbeatIntervalMs);
@@ -97,7 +101,7 @@ export class QuorumClient {
 
   #propose(command: Command) {
     return this.#attempt(({ member, call: { request } }) =>
-      member.propose(command, { timeoutMs: this.#timeoutMs, request }),
+      member.perform('propose', command, { timeoutMs: this.#timeoutMs, request }),
     );
   }
 

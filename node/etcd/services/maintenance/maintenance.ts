@@ -36,12 +36,12 @@ export function maintenanceMethods(etcd: EtcdContext): Methods {
       status(etcd, call),
     ),
     '/etcdserverpb.Maintenance/Defragment': unary(empty.decode, defragmentResponse.encode, async (_request, call) => {
-      await untilAborted(etcd.memberOf(call).defragment(), call);
+      await untilAborted(etcd.memberOf(call).perform('defragment'), call);
       // etcd sends no header here.
       return {};
     }),
     '/etcdserverpb.Maintenance/Hash': unary(empty.decode, hashResponse.encode, async (_request, call) => {
-      const { hash, revision } = await etcd.memberOf(call).hash(0, call.request);
+      const { hash, revision } = await etcd.memberOf(call).perform('hash', 0, call.request);
       return { header: headerMessage(etcd.header(revision)), hash: shortHash(etcd, hash) };
     }),
     '/etcdserverpb.Maintenance/HashKV': unary(hashKvRequest.decode, hashKvResponse.encode, ({ revision }, call) =>
@@ -71,7 +71,7 @@ export function maintenanceMethods(etcd: EtcdContext): Methods {
 
 async function hashKv(etcd: EtcdContext, revision: bigint, call: Call): Promise<HashKv> {
   const wanted = revision <= 0n ? 0 : Number(revision);
-  const found = await etcd.memberOf(call).hash(Math.min(wanted, Number.MAX_SAFE_INTEGER), call.request);
+  const found = await etcd.memberOf(call).perform('hash', Math.min(wanted, Number.MAX_SAFE_INTEGER), call.request);
   return {
     header: headerMessage(etcd.header(found.revision)),
     hash: shortHash(etcd, found.hash),
@@ -89,7 +89,7 @@ async function moveLeader(etcd: EtcdContext, targetId: bigint, call: Call): Prom
   const voters = status.state === 'Parked' ? [] : (status.membership?.voters ?? []);
   const target = voters.find((id) => etcdMemberId(membership, id) === targetId);
   if (target === undefined) throw etcdError('badTransferee');
-  await member.transferLeader(target, { timeoutMs: call.timeoutMs, mayForward: false });
+  await member.perform('transferLeader', target, { timeoutMs: call.timeoutMs, mayForward: false });
 }
 
 const CANCEL = 2;

@@ -31,7 +31,7 @@ export function snapshot(etcd: EtcdContext, call: Call, send: Send<SnapshotRespo
 }
 
 async function sendSnapshot(etcd: EtcdContext, call: Call, send: Send<SnapshotResponse>): Promise<void> {
-  const source = await etcd.memberOf(call).openSnapshot();
+  const source = await etcd.memberOf(call).perform('openSnapshot');
   try {
     const header = headerMessage(etcd.header(source.header.revision));
     const common = { header, version: etcd.storageVersion };

@@ -126,7 +126,7 @@ async function waitForHead(
     const older = await oldestOrNewest(etcd, prefix, call, { descending: true, maxCreateRevision: revision - 1 });
     const own = await etcd
       .memberOf(call)
-      .range(rangeOf({ key, rangeEnd: null }), { timeoutMs: call.timeoutMs, consistency: 'linearizable' });
+      .perform('range', rangeOf({ key, rangeEnd: null }), { timeoutMs: call.timeoutMs, consistency: 'linearizable' });
     if (own.items[0]?.createRevision !== revision) return null;
     const next = older.items[0];
     if (next === undefined) return own.revision;
@@ -166,7 +166,7 @@ async function waitUntilDeleted(
   call: Call,
   signal: AbortSignal,
 ): Promise<void> {
-  const watch = await etcd.memberOf(call).watch({
+  const watch = await etcd.memberOf(call).perform('watch', {
     account: etcd.member.admission.watches.newAccount(call.request.client),
     key,
     rangeEnd: null,

@@ -46,7 +46,7 @@ export async function cleanUp(etcd: EtcdContext, { entry, isCreator }: Enqueued,
 async function dequeueUnlessHead(etcd: EtcdContext, entry: QueueEntry, call: Call): Promise<void> {
   // A stalled member serves no linearizable read. A stale one is safe, because the transaction verifies its result.
   const options = { timeoutMs: etcd.limits.requestTimeoutMs, consistency: 'serializable' } as const;
-  const read = async (range: Range) => (await etcd.memberOf(call).range(range, options)).items[0];
+  const read = async (range: Range) => (await etcd.memberOf(call).perform('range', range, options)).items[0];
   do {
     const older = await read(firstInOrder(entry.prefix, { descending: false, maxCreateRevision: entry.revision - 1 }));
     if (older === undefined) return;

@@ -116,7 +116,7 @@ async function observe(
     const { items, revision } = await head(etcd, prefix, call);
     const [leader] = items;
     if (leader !== undefined) await onLeader(revision, leader);
-    const watch = await etcd.memberOf(call).watch({
+    const watch = await etcd.memberOf(call).perform('watch', {
       account,
       ...(leader === undefined ? underPrefix(prefix) : { key: leader.key, rangeEnd: null }),
       startRevision: revision + 1,

@@ -64,6 +64,6 @@ export function oldestOrNewest(etcd: EtcdContext, prefix: Buffer, call: Call, or
   const range = firstInOrder(prefix, order);
   const { timeoutMs, request } = call;
   return request.releaseAfter(() =>
-    etcd.memberOf(call).range(range, { timeoutMs, request, consistency: 'linearizable' }),
+    etcd.memberOf(call).perform('range', range, { timeoutMs, request, consistency: 'linearizable' }),
   );
 }

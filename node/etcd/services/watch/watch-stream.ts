@@ -152,7 +152,7 @@ export class WatchStream {
   /** Starts a watch. Returns the cancel reason if the caller may not read the whole range, or at the limit. */
   async #watch(options: WatchOptions): Promise<Watch | string> {
     try {
-      return await this.#member.watch(options);
+      return await this.#member.perform('watch', options);
     } catch (error) {
       // Ending the stream would make clientv3 recreate all its watches, and reach the limit again.
       if (error instanceof LimitError && error.limit === 'watches') return requestErrorOf(error, this.#call).message;
