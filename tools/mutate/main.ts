@@ -15,6 +15,7 @@ Applies a sample of mutations to a copy of the tree, one at a time, and lists th
   --count N        the size of the sample (default: 30)
   --seed SEED      selects the sample (default: 1)
   --tests N        how many of the nearest test files to consider for a mutant (default: 15)
+  --with FILE      a test file to consider for every mutant, before the nearest ones
   --min-percent N  fail if fewer mutants are killed (default: 100)`;
 
 const MAX_EXCERPT_CHARACTERS = 100;
@@ -32,6 +33,7 @@ type Options = {
   readonly count: number;
   readonly seed: string;
   readonly testCount: number;
+  readonly firstTests: readonly string[];
   readonly minPercent: number;
 };
 
@@ -42,11 +44,12 @@ function readOptions(): Options {
       count: { type: 'string', default: '30' },
       seed: { type: 'string', default: '1' },
       tests: { type: 'string', default: '15' },
+      with: { type: 'string', multiple: true, default: [] },
       'min-percent': { type: 'string', default: '100' },
     },
   });
   if (paths.length === 0) throw new Error(USAGE);
-  const integer = (name: keyof typeof values, least: number): number => {
+  const integer = (name: 'count' | 'tests' | 'min-percent', least: number): number => {
     if (/^\d+$/.test(values[name]) && Number(values[name]) >= least) return Number(values[name]);
     throw new Error(`--${name} must be an integer of at least ${least}, not '${values[name]}'`);
   };
@@ -55,12 +58,13 @@ function readOptions(): Options {
     count: integer('count', 1),
     seed: values.seed,
     testCount: integer('tests', 1),
+    firstTests: values.with,
     minPercent: integer('min-percent', 0),
   };
 }
 
 /** Returns whether enough mutants were killed. */
-async function mutate({ paths, count, seed, testCount, minPercent }: Options): Promise<boolean> {
+async function mutate({ paths, count, seed, testCount, firstTests, minPercent }: Options): Promise<boolean> {
   const files = globSync('**/*.ts', { exclude: (file) => path.basename(file) === 'node_modules' }).sort();
   const sources = new Map(files.map((file) => [file, readFileSync(file, 'utf8')]));
   const all = await mutantsUnder(paths, sources);
@@ -78,10 +82,8 @@ async function mutate({ paths, count, seed, testCount, minPercent }: Options): P
   const survivors: string[] = [];
   let timeouts = 0;
   for (const mutant of mutants) {
-    const verdict = await sandbox.check(
-      mutant,
-      nearestTests(mutant.file, importers).filter(canJudge).slice(0, testCount),
-    );
+    const nearest = nearestTests(mutant.file, importers).filter(canJudge).slice(0, testCount);
+    const verdict = await sandbox.check(mutant, [...new Set([...firstTests, ...nearest])]);
     if (verdict.kind === 'TimedOut') timeouts++;
     if (verdict.kind !== 'Survived') {
       console.log(`${verdict.kind === 'Killed' ? 'killed' : 'timed out'} ${mutant.position} in ${verdict.test}`);
@@ -92,7 +94,7 @@ async function mutate({ paths, count, seed, testCount, minPercent }: Options): P
 SURVIVED ${mutant.position}, which ${verdict.tests.length} test files execute
   - ${excerpt(mutant.original)}
   + ${excerpt(mutant.replacement)}
-  Replay: npm run mutate -- --tests ${testCount} ${mutant.position}
+  Replay: npm run mutate -- --tests ${testCount} ${firstTests.map((test) => `--with ${test} `).join('')}${mutant.position}
 `);
   }
   const killed = mutants.length - survivors.length;
