@@ -132,6 +132,15 @@ test('members that a bad certificate hides from the operator restart one at a ti
   assert.notEqual(verdictWith(1), 'allowed');
 });
 
+test('a hidden member restarts only if a quorum of the others is both ready and known to be alive', () => {
+  const hidden = { report: { kind: 'Unreachable', error: 'expired', tlsFailure: 'Certificate' } } as const;
+  const verdictWith = (other: Partial<Slot>): string =>
+    verdict({ ...cluster(3, { 0: hidden, 1: other, 2: hidden }), configuration: null }, stop(2));
+  assert.equal(verdictWith(hidden), 'allowed');
+  assert.match(verdictWith({ ...hidden, pod: podOf(1, { isReady: false }) }), /no quorum confirms/);
+  assert.match(verdictWith({ report: { kind: 'Unreachable', error: 'timed out' } }), /no quorum confirms/);
+});
+
 test('a promotion drops no voter, and a member that must stay does not leave the Services', () => {
   const setVoters = (voters: number[]): Action => ({ kind: 'SetVoters', voters, expectedConfigIndex: 9 });
   assert.equal(verdict(cluster(3), setVoters([1, 2, 3, 4])), 'allowed');

@@ -46,6 +46,12 @@ test('members that are unresponsive beyond the threshold are declared lost', () 
   assert.equal(isOffered(afterMinutes(6, { report: null })), true);
 });
 
+test('a pod that responds with other data does not count as the voter of its name', () => {
+  const report = { kind: 'Answered', status: reportedStatusOf(1, { incarnation: 'other', leader: 0 }) } as const;
+  const { action } = afterMinutes(1, { report, volume: null });
+  assert.deepEqual(action?.kind === 'Record' && action.status.quorumRecovery?.lost, ['db-1', 'db-2']);
+});
+
 test('silent voters get an offer as soon as their pods turn unready, and not before', () => {
   const silent = (isReady: boolean) => ({
     report: null,
