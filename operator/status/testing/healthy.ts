@@ -136,6 +136,16 @@ export function slotOf(ordinal: number, change: Partial<Slot> = {}): Slot {
   };
 }
 
+/** A member that has no data yet, on a volume that the operator has marked. */
+export function emptySlotOf(ordinal: number): Slot {
+  const { cluster_id: _, member_id: __, role: ___, leader: ____, ...status } = reportedStatusOf(ordinal);
+  return slotOf(ordinal, {
+    pod: podOf(ordinal, { isReady: false, roleLabel: null }),
+    volume: volumeOf(ordinal, { clusterId: null, memberId: null }),
+    report: { kind: 'Answered', status: { ...status, state: 'Parked', reason: 'NoData' } },
+  });
+}
+
 export function observedOf(change: Partial<Observed> = {}): Observed {
   const voters = change.cluster?.spec.replicas ?? 3;
   return {
