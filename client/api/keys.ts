@@ -117,3 +117,6 @@ export type ApiCompact = { revision: number };
 export type ApiCompactResponse = { revision: number; compacted_revision: number };
 /** The hash of all keys at a revision, as agreed by a quorum. */
 export type ApiHash = { revision: number; hash: string };
+
+/** The highest `limit` of a page. */
+export const MAX_PAGE_ITEMS = 10_000;

@@ -1,6 +1,6 @@
 /** Reads keys and ranges. */
 
-import type { ApiHistory, ApiRangeResponse, ApiRevisionAt } from '../api/keys.ts';
+import { type ApiHistory, type ApiRangeResponse, type ApiRevisionAt, MAX_PAGE_ITEMS } from '../api/keys.ts';
 import {
   checkArgument,
   checkNotUndefined,
@@ -28,6 +28,11 @@ const { limit: _, ...selectionOptions } = rangeOptions;
 const itemCount: Kind = {
   isMet: (value) => Number.isSafeInteger(value) && (value as number) >= 0,
   wanted: 'a whole number, at least 0',
+};
+/** A member would refuse other values too, but under the name of its own parameter, `limit`. */
+const pageItemCount: Kind = {
+  isMet: (value) => wholeNumber.isMet(value) && Number(value) >= 1 && Number(value) <= MAX_PAGE_ITEMS,
+  wanted: `a whole number from 1 to ${MAX_PAGE_ITEMS}`,
 };
 
 export const DEFAULT_PAGE_ITEMS = 1_000;
@@ -71,7 +76,7 @@ export function checkListOptions(options: ItemLimits, others: Kinds): void {
     const advice = "use 'first' for the total number of items, or 'pageSize' for the number per request";
     throw new QuorateError('invalid_request', `the option 'limit' is ambiguous; ${advice}`);
   }
-  checkOptions(options, { ...others, first: itemCount, pageSize: wholeNumber });
+  checkOptions(options, { ...others, first: itemCount, pageSize: pageItemCount });
 }
 
 /** Unlike a get, a single-key range returns the store's revision even if the key does not exist. */

@@ -1,4 +1,5 @@
 /** Size, concurrency and time limits of the API. */
+import { MAX_PAGE_ITEMS } from '../../../client/api/keys.ts';
 import { LIMITS } from '../../admission/limit-table.ts';
 
 export type ApiLimits = {
@@ -36,7 +37,7 @@ export const fixedApiLimits = {
   maxSnapshotStreams: LIMITS.snapshot_downloads.capacity,
   maxLogStreams: LIMITS.log_readers.capacity,
   maxStallMs: 5 * 60_000,
-  maxPageItems: 10_000,
+  maxPageItems: MAX_PAGE_ITEMS,
   maxPageBytes: 4 << 20,
   maxTimeoutMs: 60_000,
   heartbeatIntervalMs: 5_000,
