@@ -1,6 +1,7 @@
 /** The transport of the commands. It builds on `fetch`, so that Node.js's proxy settings and preloaded tracers apply. */
 import { subscribe } from 'node:diagnostics_channel';
 import { isBlockedPort, markAsUnsent } from '../client/calls/connection-errors.ts';
+import { markAsShareable } from '../client/calls/shared-fetch.ts';
 import type { ClientTls } from '../client/tls.ts';
 
 /** The requests of this process. Only these events tell a timeout while connecting from a lost response. */
@@ -12,7 +13,7 @@ subscribe('undici:client:sendHeaders', () => void requests.sent++);
 export async function memberFetch(readTls: (() => ClientTls) | null): Promise<typeof fetch> {
   const send = readTls === null ? fetch : (await import('../client/tls.ts')).tlsFetch(readTls);
   let sendToAnyPort: typeof fetch | undefined;
-  return async (url, init) => {
+  const sendToMember: typeof fetch = async (url, init) => {
     const { created, sent } = requests;
     try {
       return await send(url, init);
@@ -23,4 +24,5 @@ export async function memberFetch(readTls: (() => ClientTls) | null): Promise<ty
       return sendToAnyPort(url, init);
     }
   };
+  return markAsShareable(sendToMember);
 }

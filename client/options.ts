@@ -69,7 +69,7 @@ export type ClientOptions = {
   readonly lockOutageTimeoutMs?: number | undefined;
   /**
    * Replaces the global `fetch`, for example to save CPU time on Node.js (`quorate/client/node`), or to add certificates
-   * (`quorate/client/tls`), a proxy or instrumentation.
+   * (`quorate/client/tls`), a proxy or instrumentation. A function of your own receives each call separately.
    */
   readonly fetch?: typeof globalThis.fetch | undefined;
   /** Called with each error that is about to be retried. */

@@ -1,5 +1,6 @@
 /** `quorate/client/tls` (not for browsers): a `fetch` with a custom CA or client certificate, for members that use HTTPS. */
 import { Agent, buildConnector, fetch as undiciFetch } from 'undici';
+import { markAsShareable } from './calls/shared-fetch.ts';
 import { outgoingTlsOptions } from './tls-options.ts';
 
 export type ClientTls = {
@@ -24,10 +25,13 @@ export function tlsFetch(tls: ClientTls | (() => ClientTls)): typeof globalThis.
   // Node's types and undici's both declare fetch, and TypeScript treats the declarations as incompatible.
   const withCertificates = (url: string, init: Parameters<typeof undiciFetch>[1]) =>
     undiciFetch(url, { ...init, dispatcher });
-  return withCertificates as unknown as typeof globalThis.fetch;
+  return markAsShareable(withCertificates as unknown as typeof globalThis.fetch);
 }
 
-/** Bun replaces undici with its own `fetch`, which ignores a dispatcher and has the option `tls` instead. */
+/**
+ * Bun replaces undici with its own `fetch`, which ignores a dispatcher and has the option `tls` instead. The result is
+ * not shareable, because `read` may return each caller's own certificate.
+ */
 function bunFetch(read: () => ClientTls): typeof globalThis.fetch {
   return async (url, init) => fetch(url, { ...init, tls: outgoingTlsOptions(read()) } as RequestInit);
 }

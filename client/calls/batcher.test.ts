@@ -3,11 +3,10 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { startTestApi, type TestApiOptions } from '../../node/http-api/testing/start-test-api.ts';
 import { until } from '../../test/harness/until.ts';
-import { BATCH_HEADER } from '../api/batch.ts';
 import { createClient } from '../client.ts';
 import { operation } from '../keys/transaction.ts';
 import type { ClientOptions } from '../options.ts';
-import type { AttemptTimer } from './attempt-timer.ts';
+import { markAsShareable } from './shared-fetch.ts';
 
 type Send = () => Promise<Response>;
 const BATCH = 'POST /v1/batch';
@@ -21,11 +20,11 @@ async function start(t: TestContext, options: TestApiOptions = {}, clientOptions
   const client = createClient({
     endpoints: [api.url],
     attemptTimeoutMs: 60_000,
-    fetch: (url, init = {}) => {
+    fetch: markAsShareable((url, init = {}) => {
       const route = `${init.method} ${new URL(url as string).pathname}`;
       sent.push({ route, init });
       return (route === BATCH ? proxy.onBatch : proxy.onOther)(() => fetch(url, init));
-    },
+    }),
     ...clientOptions,
   });
   await client.get('announcement');
@@ -243,10 +242,6 @@ test("a body above 8 MiB is sent only if it is within the member's limit", async
 
 test('timers that were faked before the client was loaded hold no call back', async (t) => {
   t.mock.timers.enable({ apis: ['setImmediate'] });
-  const { Batcher }: typeof import('./batcher.ts') = await import(`${import.meta.resolve('./batcher.ts')}?faked`);
-  const batcher = new Batcher(() => () => assert.fail('a lone call was batched'));
-  batcher.noteResponse(new Response(null, { headers: { [BATCH_HEADER]: '1' } }));
-  batcher.activeCount = 2;
-  const request = { method: 'GET', path: '/v1/kv/a', isRepeatable: true } as const;
-  assert.equal(await batcher.join(request, request.path, null, {} as AttemptTimer), 'Alone');
+  const faked: typeof import('./after-iteration.ts') = await import(`${import.meta.resolve('./after-iteration.ts')}?faked`);
+  await new Promise<void>((resolve) => faked.afterIteration(resolve));
 });

@@ -5,6 +5,7 @@
 
 import { BATCH_HEADER, MAX_BATCH_BYTES, MAX_BATCH_CALLS, MAX_CALL_BYTES } from '../api/batch.ts';
 import { toBytes } from '../bytes.ts';
+import { afterIteration } from './after-iteration.ts';
 import type { AttemptTimer } from './attempt-timer.ts';
 import { Batch, type QueuedCall, type SendBatch, type Unbatched } from './batch.ts';
 import type { Body, Request } from './http-request.ts';
@@ -15,8 +16,6 @@ const ENTRY_BYTES = 1024;
 const FIRST_PAUSE_MS = 1_000;
 const LONGEST_PAUSE_MS = 300_000;
 const NO_BODY = new Uint8Array();
-
-type ServerRuntime = { process: { getBuiltinModule(name: string): { scheduler: { yield(): Promise<void> } } } };
 
 /** `Alone`: no concurrent call has appeared, and nothing has been sent. */
 type Outcome = Response | Unbatched | 'Alone';
@@ -97,16 +96,5 @@ export class Batcher {
       this.#pauseMs = Math.min(LONGEST_PAUSE_MS, this.#pauseMs * 2 || FIRST_PAUSE_MS);
       this.#pausedUntilMs = performance.now() + this.#pauseMs;
     }
-  }
-}
-
-/** Unlike `setImmediate`, the scheduler is not replaced by the fake timers of an application's tests. */
-function afterIteration(callback: () => void): void {
-  try {
-    const { scheduler } = (globalThis as unknown as ServerRuntime).process.getBuiltinModule('node:timers/promises');
-    void scheduler.yield().then(callback);
-  } catch {
-    // Browsers and some edge runtimes lack the module. A timer can be throttled to a second.
-    void Promise.resolve().then(callback);
   }
 }

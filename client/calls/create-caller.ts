@@ -6,6 +6,7 @@ import { CALL_TIMEOUT_MS } from './call-budget.ts';
 import { Caller, type CallerOptions } from './caller.ts';
 import { tokensFrom } from './credentials.ts';
 import { logIn } from './login.ts';
+import { isShareable } from './shared-fetch.ts';
 
 /** @throws {QuorateError} `invalid_request` if the options are invalid */
 export function createCaller(options: ClientOptions): Caller {
@@ -23,6 +24,7 @@ export function createCaller(options: ClientOptions): Caller {
     credentials: null,
     timeouts: { timeoutMs, attemptTimeoutMs, timeoutExcludesTransfers, isAttemptTimeoutDefault },
     fetch: options.fetch ?? globalThis.fetch.bind(globalThis),
+    isFetchShareable: isShareable(options.fetch ?? globalThis.fetch),
     onRetry: options.onRetry ?? (() => undefined),
     allowStandby: options.allowStandby,
     onStandbyRead: options.onStandbyRead,

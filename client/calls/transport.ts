@@ -20,6 +20,8 @@ export type TransportOptions = {
   readonly headers: Readonly<Record<string, string>>;
   readonly timeouts: TimeoutOptions;
   readonly fetch: typeof globalThis.fetch;
+  /** Whether calls may be batched. See shared-fetch.ts. */
+  readonly isFetchShareable: boolean;
 };
 
 /** Extracts the result from a response. `onData` reports progress, which extends the attempt. */
@@ -76,7 +78,7 @@ export class Transport {
   ): Promise<Attempt<T> | Unbatched> {
     const abort = () => timer.abort(signal?.reason);
     signal?.addEventListener('abort', abort, { once: true });
-    const batcher = request.isBatchable === true ? this.#batcherOf(endpoint) : null;
+    const batcher = request.isBatchable === true && this.#options.isFetchShareable ? this.#batcherOf(endpoint) : null;
     if (batcher !== null) batcher.activeCount++;
     try {
       const roleProbe = request.needsPrimary === true ? this.#roleProbes.get(endpoint) : undefined;

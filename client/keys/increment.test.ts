@@ -6,6 +6,7 @@ import { PATIENT } from '../../node/server/testing/test-cluster.ts';
 import { BY_MEMBER } from '../../node/store/cluster/auth/proposer.ts';
 import { until } from '../../test/harness/until.ts';
 import { isMarkedLease, randomMarkedLeaseId } from '../api/marked-leases.ts';
+import { markAsShareable } from '../calls/shared-fetch.ts';
 import { createClient } from '../client.ts';
 import { compare, operation } from './transaction.ts';
 
@@ -16,10 +17,10 @@ async function start(t: TestContext) {
   const paths: string[] = [];
   const client = createClient({
     endpoints: [url],
-    fetch: (to, init) => {
+    fetch: markAsShareable((to, init) => {
       paths.push(new URL(to as string).pathname);
       return fetch(to, init);
-    },
+    }),
   });
   return { client, member, paths };
 }

@@ -2,6 +2,7 @@
 import { Agent } from 'node:https';
 import { type ConnectionOptions, connect } from 'node:tls';
 import { ACCEPTS_CACHE_OPTION } from '../calls/caching.ts';
+import { markAsShareable } from '../calls/shared-fetch.ts';
 import type { ClientTls } from '../tls.ts';
 import { outgoingTlsOptions } from '../tls-options.ts';
 import { AGENT_OPTIONS, withConnectTimeout } from './agent.ts';
@@ -35,7 +36,7 @@ export function nodeFetch(tls: ClientTls | (() => ClientTls) = {}): typeof globa
     message.destroy();
     throw new TypeError(`the response has the unrequested encoding ${encoding}; turn off compression in the proxy`);
   };
-  return Object.assign(send as typeof globalThis.fetch, { [ACCEPTS_CACHE_OPTION]: true });
+  return markAsShareable(Object.assign(send as typeof globalThis.fetch, { [ACCEPTS_CACHE_OPTION]: true }));
 }
 
 function createTlsAgent(readTls: () => ClientTls): Agent {

@@ -6,7 +6,6 @@ import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { startTestApi, type TestApi, type TestApiOptions } from '../../node/http-api/testing/start-test-api.ts';
-import { BATCH_HEADER } from '../api/batch.ts';
 import { type Client, createClient } from '../client.ts';
 import { QuorateError } from '../errors.ts';
 import type { ClientOptions } from '../options.ts';
@@ -138,18 +137,10 @@ export class Scenario {
   readonly fetch: typeof fetch = async (url, init) => {
     // A permanent error ends the background work that a test has left.
     if (this.#t.signal.aborted) return new Response(null, { status: 410 });
-    const response = fetch(url, init).then(hideBatches);
+    const response = fetch(url, init);
     this.#inTransit.add(response);
     return response.finally(() => this.#inTransit.delete(response));
   };
-}
-
-/** Keeps each call in a request of its own, which a test can intercept by its route. */
-function hideBatches(response: Response): Response {
-  if (response.headers.get(BATCH_HEADER) === null) return response;
-  const headers = new Headers(response.headers);
-  headers.delete(BATCH_HEADER);
-  return Object.defineProperty(response, 'headers', { value: headers });
 }
 
 /** Returns a function that yields `pending`, `resolved`, or the code or text of the call's error. */

@@ -102,8 +102,14 @@ describe('the installed client', { timeout: 20 * 60_000 }, () => {
         tls: { files: new ReloadingTls(paths, () => undefined), clientCertificates: 'Require' },
       });
       const [cert, key] = [paths.certPath, paths.keyPath].map((file) => readFileSync(file, 'utf8'));
+      const batching = await startTestApi(t);
+      let batchCount = 0;
+      batching.member.admission.onRequestEnd(({ isEnvelope }) => {
+        if (isEnvelope) batchCount++;
+      });
       const setup = {
         url: (await startTestApi(t)).url,
+        batchUrl: batching.url,
         deadUrl: await deadEndpoint(),
         secureUrl: secure.url,
         tls: { ca: ca.pem, cert, key },
@@ -117,7 +123,7 @@ describe('the installed client', { timeout: 20 * 60_000 }, () => {
         DO_NOT_TRACK: '1',
         NO_PROXY: '127.0.0.1',
       });
-      assert.equal(output, 'passed\n');
+      assert.deepEqual([output, batchCount], ['passed\n', 2]);
     });
   }
 });

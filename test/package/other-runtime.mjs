@@ -5,26 +5,18 @@ import { collection, createClient, register, withLock } from 'quorate-client';
 import { tlsFetch } from 'quorate-client/tls';
 import { z } from 'zod';
 
-const { url, deadUrl, secureUrl, tls, otherCa } = JSON.parse(process.env.SETUP);
+const { url, batchUrl, deadUrl, secureUrl, tls, otherCa } = JSON.parse(process.env.SETUP);
 
 // Without an idempotency key, a write fails over only if the client knows that it was not sent.
 const client = createClient({ endpoints: [deadUrl, url] });
 await client.put('a', '1', { idempotencyKey: null });
 assert.equal(await withLock(client, 'lock', async () => (await client.get('a')).value), '1');
 
-let batchCount = 0;
-const batching = createClient({
-  endpoints: [url],
-  fetch: (address, init) => {
-    if (address.endsWith('/v1/batch')) batchCount++;
-    return fetch(address, init);
-  },
-});
+const batching = createClient({ endpoints: [batchUrl] });
 const keys = ['b', 'c:d', '/e', 'é'];
 await batching.get('a');
 await Promise.all(keys.map((key) => batching.put(key, key)));
 assert.deepEqual(await Promise.all(keys.map(async (key) => (await batching.get(key)).value)), keys);
-assert.equal(batchCount, 2);
 
 const counts = collection(client, 'counts/', z.number());
 const stop = new AbortController();

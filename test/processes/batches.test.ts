@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout } from 'node:timers/promises';
+import { markAsShareable } from '../../client/calls/shared-fetch.ts';
 import { createClient, operation } from '../../client/index.ts';
 import { LocalCluster } from '../harness/local-cluster.ts';
 import { until } from '../harness/until.ts';
@@ -33,7 +34,7 @@ test('batched calls are linearizable and applied once', { timeout: 600_000 }, as
   };
   // Different members serve the clients, so that a stale read would show.
   const clients = [cluster.urls, cluster.urls.toReversed()].map((endpoints) =>
-    createClient({ endpoints, fetch: losingSome, timeoutMs: 60_000 }),
+    createClient({ endpoints, fetch: markAsShareable(losingSome), timeoutMs: 60_000 }),
   );
 
   const writes: Write[] = [];

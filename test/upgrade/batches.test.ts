@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { BATCH_HEADER } from '../../client/api/batch.ts';
+import { markAsShareable } from '../../client/calls/shared-fetch.ts';
 import { createClient, operation } from '../../client/index.ts';
 import { lastRelease } from '../../tools/release/releases.ts';
 import { LocalCluster } from '../harness/local-cluster.ts';
@@ -17,7 +18,7 @@ test(`concurrent calls work with the member of ${lastRelease.version}`, { timeou
   const cluster = await LocalCluster.form(1, [], programOf(await releasedTree(lastRelease)));
   t.after(() => cluster.remove());
   const keys = ['a', 'b:c', '/d', 'e'];
-  for (const [round, send] of [fetch, announcing].entries()) {
+  for (const [round, send] of [fetch, markAsShareable(announcing)].entries()) {
     const client = createClient({ endpoints: cluster.urls, fetch: send, timeoutMs: 60_000 });
     await client.get('a');
     await Promise.all(keys.map((key) => client.put(key, key)));
