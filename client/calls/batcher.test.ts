@@ -242,6 +242,8 @@ test("a body above 8 MiB is sent only if it is within the member's limit", async
 
 test('timers that were faked before the client was loaded hold no call back', async (t) => {
   t.mock.timers.enable({ apis: ['setImmediate'] });
-  const faked: typeof import('./after-iteration.ts') = await import(`${import.meta.resolve('./after-iteration.ts')}?faked`);
+  const faked: typeof import('./after-iteration.ts') = await import(
+    `${import.meta.resolve('./after-iteration.ts')}?faked`
+  );
   await new Promise<void>((resolve) => faked.afterIteration(resolve));
 });

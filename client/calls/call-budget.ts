@@ -115,6 +115,7 @@ export class CallBudget {
   readonly timeouts: Timeouts;
   readonly startedAtMs: number;
   readonly #call: Call;
+  #admittedAtMs: number;
   /** The time of transfers that does not count against the call timeout. */
   #creditMs = 0;
   #hasResponse = false;
@@ -130,12 +131,17 @@ export class CallBudget {
   constructor(client: TimeoutOptions, call: Call, startedAtMs: number) {
     this.timeouts = resolveTimeouts(client, call);
     this.startedAtMs = startedAtMs;
+    this.#admittedAtMs = startedAtMs;
     this.#call = call;
   }
 
   /** Also ends the wait for a token. */
   get deadlineAtMs(): number {
     return this.startedAtMs + this.timeouts.call.durationMs + this.#creditMs;
+  }
+
+  get admittedAtMs(): number {
+    return this.#admittedAtMs;
   }
 
   get hasResponse(): boolean {
@@ -180,6 +186,12 @@ export class CallBudget {
       cutoffAtMs: Math.min(this.#transferDeadlineAtMs(), now.monotonicAtMs + windowLeftMs),
       graceMs: UNSEEN_UPLOAD_GRACES_MS[this.#unseenUploadCount] ?? 0,
     };
+  }
+
+  /** Records the end of a wait in the client. @param hasResponse whether other calls got responses meanwhile */
+  recordAdmission(nowMs: number, hasResponse: boolean): void {
+    this.#admittedAtMs = nowMs;
+    this.#hasResponse ||= hasResponse;
   }
 
   /** Records an attempt that may have applied the write. */

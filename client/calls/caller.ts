@@ -6,6 +6,7 @@ import { ForeignResponseError, type QuorateError } from '../errors.ts';
 import { readClocks } from '../instant.ts';
 import { waitMs } from '../wait.ts';
 import { AttemptTimer } from './attempt-timer.ts';
+import { BurstLimiter } from './burst-limiter.ts';
 import { type Call, CallBudget } from './call-budget.ts';
 import type { Credentials, RunningCall } from './credentials.ts';
 import { FailureSummary } from './failure-summary.ts';
@@ -54,6 +55,7 @@ export class Caller {
   readonly #options: CallerOptions;
   readonly #transport: Transport;
   readonly #standbyReads: StandbyReads;
+  readonly #bursts = new BurstLimiter();
   /**
    * The index of the endpoint that new calls try first. This is the last endpoint that responded. If that member is
    * stopping, it is the next endpoint.
@@ -106,11 +108,15 @@ export class Caller {
     };
     const { credentials, timeouts } = this.#options;
     const { signal, [ON_FAILURE]: onFailure, [IS_ESTABLISHED]: isEstablished = false } = options;
-    const budget = new CallBudget(timeouts, describeCall(request, options, this.endpoints.length), performance.now());
+    const call = describeCall(request, options, this.endpoints.length);
+    const budget = new CallBudget(timeouts, call, performance.now());
     const running = { budget, signal, onFailure, isEstablished };
     const callWith = (token: string | null) => this.#tryEndpoints(withToken(request, token), running, readResult);
+    const start = () => (credentials === null ? callWith(null) : credentials.showTo(callWith, running));
     try {
-      return await (credentials === null ? callWith(null) : credentials.showTo(callWith, running));
+      // Locks and leases have queues of their own, and must not wait behind the application's burst.
+      if (request.isBatchable !== true || onFailure !== undefined || isEstablished) return await start();
+      return await this.#bursts.run(call.isWrite, running, start);
     } catch (error) {
       // The work repeats this call. No attempt has reported the error if it came from a login or the only attempt.
       if (isEstablished && isProxyError(error)) this.#options.onRetry(error as QuorateError);
@@ -121,7 +127,7 @@ export class Caller {
 
   async #tryEndpoints<T>(given: Request, running: RunningCall, read: Read<T>): Promise<T> {
     const { budget, signal, onFailure, isEstablished } = running;
-    const tokenWaitMs = this.#options.credentials === null ? 0 : performance.now() - budget.startedAtMs;
+    const tokenWaitMs = this.#options.credentials === null ? 0 : performance.now() - budget.admittedAtMs;
     const failures = new FailureSummary(budget, tokenWaitMs);
     const foreignEndpoints = new Set<number>();
     let request = given;
@@ -152,6 +158,7 @@ export class Caller {
       const mayReadStandby =
         request.needsPrimary === true &&
         this.#standbyReads.noteResult(endpoint, 'value' in result ? null : result.error, failures.errorsByEndpoint);
+      if ('value' in result || result.error.code !== 'unreachable') this.#bursts.noteResponse();
       if ('value' in result) return result.value;
       if (mayReadStandby && !hasFallenBack) {
         hasFallenBack = true;

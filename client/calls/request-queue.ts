@@ -1,13 +1,13 @@
 /**
- * Limits the concurrent requests of locks and leases. Without a limit, a burst waits inside the connection pool of
+ * Limits concurrent requests, such as those of locks. Without a limit, a burst waits inside the connection pool of
  * `fetch`. There it delays renewals, and attempts time out just as their turn comes, so that none succeeds.
  */
 
 import { QuorateError } from '../errors.ts';
 import { startTimer } from '../wait.ts';
-import type { CallOptions } from './caller.ts';
 import { isTransientError } from './retry.ts';
 
+type Limits = { readonly signal?: AbortSignal | undefined; readonly timeoutMs?: number | undefined };
 export type Priority = 'High' | 'Low';
 /** Each purpose has its own queue, so that its backlog or its retries do not block the others. */
 type Purpose = 'Wait' | 'TryLock' | 'Confirm' | 'Release' | `Renew${number}`;
@@ -37,7 +37,7 @@ export class RequestQueue {
   }
 
   /** Runs tasks by priority, and then in order of arrival. `options` also limit the wait in the queue. */
-  async run<T>(task: Task<T>, options: CallOptions, priority: Priority = 'High'): Promise<T> {
+  async run<T>(task: Task<T>, options: Limits, priority: Priority = 'High'): Promise<T> {
     options.signal?.throwIfAborted();
     let { timeoutMs } = options;
     if (this.#runningCount < this.#maxRunningCount) this.#runningCount++;
@@ -58,7 +58,7 @@ export class RequestQueue {
    * Runs a task that must fail during an outage. Once a task has used up the client's timeout, all queued tasks start.
    * Otherwise the last one would wait for the timeouts of all others.
    */
-  async runOrFail<T>(task: Task<T>, options: CallOptions): Promise<T> {
+  async runOrFail<T>(task: Task<T>, options: Limits): Promise<T> {
     try {
       return await this.run(task, options);
     } catch (error) {
@@ -83,7 +83,7 @@ export class RequestQueue {
   }
 }
 
-function waitIn(waiting: Set<() => void>, { signal, timeoutMs }: CallOptions): Promise<void> {
+function waitIn(waiting: Set<() => void>, { signal, timeoutMs }: Limits): Promise<void> {
   return new Promise((resolve, reject) => {
     const leaveWith = (settle: () => void) => (): void => {
       waiting.delete(admit);

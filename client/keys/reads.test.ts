@@ -126,7 +126,10 @@ test('first limits the total and pageSize the requests, and limit is refused', a
     });
     await assert.rejects(list({ first: -1 }).next(), /'first' is a number; it must be a whole number, at least 0/);
     for (const pageSize of [0, -1, 1.5, 10_001])
-      await assert.rejects(list({ pageSize }).next(), /'pageSize' is a number; it must be a whole number from 1 to 10000/);
+      await assert.rejects(
+        list({ pageSize }).next(),
+        /'pageSize' is a number; it must be a whole number from 1 to 10000/,
+      );
   }
 });
 
