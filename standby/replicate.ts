@@ -29,7 +29,7 @@ import { markAfterSwitchover } from './fencing/replaced-mark.ts';
 import { assertNoUnreplicatedWrites, type FormerPrimary, verifyFailback } from './promotion/failback.ts';
 import { measureLoss } from './promotion/failover-loss.ts';
 import { fenceFormerSource, type Promoted, promotedOf } from './promotion/fence-former-source.ts';
-import { FENCE_ADVICE, fenceLostSource } from './promotion/lost-source.ts';
+import { FENCE_ADVICE, fenceLostSource, isSourceLost } from './promotion/lost-source.ts';
 import { type Switched, switchOver } from './promotion/switch-over.ts';
 import { copy } from './replication/copy.ts';
 import { Replicator } from './replication/replicator.ts';
@@ -90,7 +90,7 @@ export async function replicate(options: ReplicationOptions): Promise<Replicatio
   );
 }
 
-/** `lostSource`: a failover has promoted the standby, and its source is unreachable. */
+/** `lostSource`: a failover has promoted the standby, and its source is unreachable or has lost its quorum. */
 type End = ReplicationResult | { readonly lostSource: Promoted & { sourceId: string } } | null;
 
 class Follower {
@@ -107,6 +107,8 @@ class Follower {
    */
   #followedId: string | null = null;
   #hasSeenFailover = false;
+  /** The time since which every connection to the source has failed. */
+  #outageSinceMs: number | null = null;
   #lastProblem = '';
   /**
    * The error of the last copy that needed the user's consent. Retries throw it again, so that they do not each
@@ -148,6 +150,9 @@ class Follower {
   }
 
   async #attempt(): Promise<End> {
+    const outageSinceMs = this.#outageSinceMs;
+    // An attempt that does not reach the connection says nothing about the source.
+    this.#outageSinceMs = null;
     const before = await this.#waitForTurn();
     const failover = findFailover(before);
     if (failover === null && this.#hasSeenFailover)
@@ -156,9 +161,12 @@ class Follower {
       );
     this.#hasSeenFailover = failover !== null;
     const isNewFailover = failover?.sourceId === this.#followedId;
-    if (failover !== null && isNewFailover && !(await this.#options.source.responds())) return { lostSource: failover };
+    if (failover !== null && isNewFailover && (await isSourceLost(this.#options, outageSinceMs)))
+      return { lostSource: failover };
     this.#followedId = before.source;
+    this.#outageSinceMs = outageSinceMs ?? this.#options.clock.nowMs();
     const connection = await this.#options.source.connect();
+    this.#outageSinceMs = null;
     this.#hasConnected = true;
     try {
       const { clusterId, revision } = await connection.position();

@@ -49,7 +49,11 @@ function connectionTo(process: Process, site: Site, onAlarm: () => void): Source
   const readCurrent = <T>(read: () => T | Promise<T>): Promise<T> =>
     call(() => (site.isReplaced ? Promise.reject(new SourceUnavailable(`${site.name} was replaced`)) : read()));
   return {
-    position: () => readCompleteCopy(() => ({ clusterId: site.id, revision: store.revision })),
+    position: () =>
+      readCompleteCopy(() => {
+        if (!site.hasQuorum) throw new SourceUnavailable(`${site.name} has no leader`);
+        return { clusterId: site.id, revision: store.revision };
+      }),
     role: () => readCompleteCopy(() => followedToJson(store)),
     isFenced: async () => site.kind === 'Quorate' && site.state === 'Fenced',
     isQuorate: async () => site.kind === 'Quorate',

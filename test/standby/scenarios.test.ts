@@ -748,6 +748,28 @@ for (const kind of ['Quorate', 'Etcd'] as const) {
     }));
 }
 
+for (const [beforeMs, afterMs, isFenced] of [
+  [60_000, 3000, true],
+  [0, 60_000, true],
+  [0, 15_000, false],
+] as const) {
+  const outage = `from ${beforeMs} ms before a failover until ${afterMs} ms after it`;
+  test(`a source that responds without a quorum ${outage} is ${isFenced ? 'fenced' : 'left alone'}`, () =>
+    scenario('Quorate', async (scene) => {
+      const { a, b, commands, world } = scene;
+      await scene.put(a, 'base');
+      const follower = commands.follow(a, b, 'Follow');
+      await scene.until(() => b.state === 'Following');
+      a.hasQuorum = false;
+      await world.sleep(beforeMs);
+      assert.equal(await scene.errorOf(commands.promote(a, b)), 'none');
+      await world.sleep(afterMs);
+      a.hasQuorum = true;
+      assert.match(await scene.errorOf(follower), isFenced ? /^none$/ : /has been promoted.*--failover/);
+      assert.equal(a.isWritable, !isFenced);
+    }));
+}
+
 test('promoting a copy leaves the source alone, also if a restarted follower later cannot reach it', () =>
   scenario('Quorate', async (scene) => {
     const { a, b, commands, world } = scene;
