@@ -1,7 +1,9 @@
 // @test {"suite": "integration"}
 
-/** A client that lists a source and its standby, against real members. */
 import assert from 'node:assert/strict';
+/** A client that lists a source and its standby, against real members. */
+import { once } from 'node:events';
+import { connect } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { RETRY_AGE_HEADER } from '../client/api/headers.ts';
 import { AuthApi } from '../client/gateway/auth-api.ts';
@@ -128,6 +130,36 @@ test('a promoted cluster returns the stored response to a retry, and applies no 
 
   await changeAuth(standby.member, ...rootUser('root'), ENABLE);
   assert.equal((await errorOf(await standby.put('/v1/kv/k?prev=true', 'v', RETRY))).code, 'unauthenticated');
+});
+
+test('a member that learns of a promotion only after a write has arrived does not apply that write', async (t) => {
+  const { standby, admin, promote } = await startPair(t);
+  const { member } = standby;
+  const refusal = member.unavailableError('Primary');
+  await promote();
+  // The retry is too young to count as doubtful, as if the member had been frozen for an hour since it was sent.
+  t.mock.timers.enable({ apis: ['Date'], now: Date.now() + 3_600_000 });
+  for (const headers of [{ 'idempotency-key': 'first' }, RETRY]) {
+    const outdated = t.mock.method(member, 'unavailableError');
+    outdated.mock.mockImplementationOnce(() => refusal);
+    assert.equal((await errorOf(await standby.put('/v1/kv/k', 'v', headers))).code, 'not_ready');
+    outdated.mock.restore();
+  }
+  assert.equal((await admin.get('k'))?.version, 1);
+  assert.equal((await standby.put('/v1/kv/k', 'v', RETRY)).status, 200);
+});
+
+test('after a promotion, a member does not apply a waiting write whose client has given up', async (t) => {
+  const { standby, admin, promote } = await startPair(t);
+  await promote();
+  const socket = connect(standby.port, '127.0.0.1');
+  await once(socket, 'connect');
+  // The member runs in this process, so it reads the request only after the connection is closed.
+  socket.write('PUT /v1/kv/k HTTP/1.1\r\nHost: m1\r\nIdempotency-Key: abandoned\r\nContent-Length: 1\r\n\r\nv');
+  socket.destroy();
+  await until(() => standby.observed.filter((request) => request.startsWith('PUT /v1/kv/')).length === 2);
+  await admin.put('k', 'later');
+  assert.equal((await admin.get('k'))?.version, 2);
 });
 
 /** Watches `k`, and fences the source. Resolves when only the watch that allows a standby is left there. */

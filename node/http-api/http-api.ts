@@ -15,6 +15,7 @@ import { invalid } from './server/errors.ts';
 import { Exchange } from './server/exchange.ts';
 import { MemberEvents } from './server/member-events.ts';
 import { OpenStreams } from './server/open-streams.ts';
+import { RecentPromotion } from './server/recent-promotion.ts';
 import { recognizeAdministrator } from './server/recognize-administrator.ts';
 import { RequestCounts } from './server/request-counts.ts';
 import { UploadProgress } from './server/upload-progress.ts';
@@ -40,6 +41,7 @@ export function createHttpApi(options: HttpApiOptions, authorize?: Authorize): H
     uploads: new UploadProgress(),
     memberEvents: new MemberEvents(member),
     loadSampler: new LoadSampler(member.admission),
+    recentPromotion: new RecentPromotion(),
   };
   const app = express();
   app.disable('x-powered-by');

@@ -9,8 +9,9 @@ import { isStandby, wasStandbySince } from '../../store/commands/index.ts';
 import type { EncodeItems } from '../../store/read/index.ts';
 import type { Command, Failed, Result } from '../../store/types.ts';
 import type { Call } from '../server/call.ts';
-import { invalid } from '../server/errors.ts';
+import { ClientGone, invalid } from '../server/errors.ts';
 import type { Query } from '../server/query.ts';
+import { pollSockets } from '../server/recent-promotion.ts';
 import { writeOptions } from '../server/request-options.ts';
 
 /** Allows for the retry's time in transit, and for differences between the members' clocks. */
@@ -27,12 +28,23 @@ export async function propose(
   const key = headers['idempotency-key']?.toString();
   const [ifMatch, ifNoneMatch] = [headers['if-match'], headers['if-none-match']];
   const isWanted = (): boolean => call.isWanted;
+  const { member, recentPromotion } = call.api;
+  // This attempt may be delayed while its retry succeeds on the primary. It must not succeed too, after a promotion that
+  // this member has yet to apply, so it only looks up a stored response.
+  const wasReadOnly = key !== undefined && member.unavailableError(dependencyOfCommand(command)) !== null;
+  if (key !== undefined && recentPromotion.isRecent(member.replication())) {
+    await pollSockets();
+    // The response learns of a closed connection only some iterations later.
+    if (!call.isWanted || call.request.socket.readableEnded) throw new ClientGone();
+  }
   const proposeAs = async (path: string): Promise<Exclude<Result, Failed>> => {
     const options = writeOptions(key, { method: method!, path, query, ifMatch, ifNoneMatch, body }, call);
-    const isLookup = headers[RETRY_AGE_HEADER] !== undefined && (await mayRepeatSourceWrite(call, command, options));
+    const isUnsafe = headers[RETRY_AGE_HEADER] !== undefined && (await mayRepeatSourceWrite(call, command, options));
+    const isLookup = isUnsafe || wasReadOnly;
     const result = await call.member.perform('propose', command, { ...options, isWanted, encode, isLookup });
     if (result.kind !== 'Failed') return result;
     if (!isLookup || result.code !== 'invalid_request') throw refusalOf(result);
+    if (!isUnsafe) throw new RequestError('not_ready', 'this cluster has only just begun to accept writes: try again');
     throw new RequestError(
       'retry_unsafe',
       "an earlier attempt of this write may have been applied by this cluster's source: read the current state before you repeat the write",

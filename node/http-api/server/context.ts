@@ -15,6 +15,7 @@ import type { Drain } from './drain.ts';
 import type { ApiLimits } from './limits.ts';
 import type { MemberEvents } from './member-events.ts';
 import type { OpenStreams } from './open-streams.ts';
+import type { RecentPromotion } from './recent-promotion.ts';
 import type { RequestCounts } from './request-counts.ts';
 import type { UploadProgress } from './upload-progress.ts';
 
@@ -66,4 +67,5 @@ export type ApiContext = Omit<HttpApiOptions, 'member'> & {
   readonly uploads: UploadProgress;
   readonly memberEvents: MemberEvents;
   readonly loadSampler: LoadSampler;
+  readonly recentPromotion: RecentPromotion;
 };
