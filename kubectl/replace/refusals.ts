@@ -1,6 +1,7 @@
 /** The reasons not to replace members now. Each says what to do. Pure. */
-import { isRecoveringQuorum, isReplacingCluster } from '../../operator/api/phase.ts';
+
 import { listed, verb } from '../../operator/api/sentence.ts';
+import { findStateRefusal } from '../../operator/api/state.ts';
 import {
   describeUndependable,
   isDependable,
@@ -52,6 +53,7 @@ export function listRefusals(situation: Situation, targets: readonly Instance[])
 function operationRefusal(situation: Situation, targets: readonly Instance[]): string | null {
   const { view } = situation;
   const { cluster, status } = view;
+  // This includes a deletion that is held back.
   if (cluster.metadata.deletionTimestamp !== undefined)
     return 'the RaftCluster is being deleted: create it again before you replace members';
   if (status.observedGeneration !== cluster.metadata.generation)
@@ -61,6 +63,8 @@ function operationRefusal(situation: Situation, targets: readonly Instance[]): s
     const refusal = `the pod template has failed (${failed.message}): revert or fix the spec`;
     return failed.reason === 'Unschedulable' ? `${refusal}; ${NODE_POOL_STEPS}` : refusal;
   }
+  const excluded = findStateRefusal('ManualReplacement', cluster);
+  if (excluded !== null) return excluded;
   const operation = findOperation(situation, targets);
   return operation === null ? joinRefusal(view, targets) : `${operation}: wait until it has finished`;
 }
@@ -89,10 +93,6 @@ function mayHoldOnlyCopy({ status }: ClusterView, { volume, reported }: Instance
 function findOperation(situation: Situation, targets: readonly Instance[]): string | null {
   const { view } = situation;
   const { spec, status, target, instances } = view;
-  if (status.hasFormed !== true) return 'the bootstrap is in progress';
-  if (isReplacingCluster(status)) return 'a restore is in progress';
-  if (status.hibernation !== undefined) return 'the cluster is hibernating or resuming';
-  if (isRecoveringQuorum(status)) return 'a quorum recovery is in progress';
   const replaced = isReplacing(view) ? status.replacing : undefined;
   // The member whose old claim is already gone is the one that this command is finishing.
   const isOwn = (one: Instance): boolean =>

@@ -8,9 +8,8 @@
 
 import type { KnownBackups, RaftBackupStatus } from '../api/backup.ts';
 import { type BackupScope, currentBackups, stampOf } from '../api/backup-scope.ts';
-import { isLeaving } from '../api/deletion.ts';
-import { restoresOwnBackups } from '../api/restore.ts';
 import { nextTime } from '../api/schedule.ts';
+import { findStateRefusal } from '../api/state.ts';
 import type { BackupStatus, RaftCluster } from '../api/types.ts';
 import type { ActionEvent } from '../decide/types.ts';
 import type { BackupRun } from '../observe/types.ts';
@@ -158,11 +157,10 @@ function blockerOf(cluster: RaftCluster): string | null {
   const { metadata, spec, status } = cluster;
   const { name } = metadata;
   if (spec.backup === undefined) return `RaftCluster ${name} has no backup destination: set spec.backup`;
-  if (isLeaving(cluster)) return `RaftCluster ${name} is being deleted`;
+  // The restored cluster is new, and may already run, but its restore has not finished.
+  const excluded = status.restore?.step === 'Bootstrapping' ? 'is being restored' : findStateRefusal('Backup', cluster);
+  if (excluded !== null) return `RaftCluster ${name} ${excluded}`;
   if (spec.paused) return `RaftCluster ${name} is paused`;
-  if (spec.replicas === 0) return `RaftCluster ${name} is hibernating: spec.replicas is 0`;
-  if (restoresOwnBackups(cluster)) return `RaftCluster ${name} is being restored`;
-  if (status.hasFormed !== true) return `RaftCluster ${name} is not bootstrapped yet`;
   const reason = status.conditions?.find(({ type }) => type === 'Ready')?.reason;
   const isCopying = reason === 'AwaitingSource' || reason === 'CopyingSource';
   return isCopying ? `RaftCluster ${name} is a standby without a complete copy of its source` : null;

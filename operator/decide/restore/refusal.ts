@@ -3,10 +3,10 @@
  * at every step until it deletes the first object.
  */
 import { isReleaseTooOld, OLDEST_PEER_RELEASE } from '../../../node/formats/peer-releases.ts';
-import { isLeaving } from '../../api/deletion.ts';
-import { isRecoveringQuorum, phaseOf } from '../../api/phase.ts';
+import { phaseOf } from '../../api/phase.ts';
 import { bytesText, quantityValue } from '../../api/quantity.ts';
 import type { RestoreRequest } from '../../api/restore-request.ts';
+import { findStateRefusal } from '../../api/state.ts';
 import { listClusterIdConflicts } from '../lifecycle/cluster-id.ts';
 import { isStandby } from '../view/access.ts';
 import type { ClusterView, Instance } from '../view/cluster-view.ts';
@@ -19,12 +19,11 @@ export function findRestoreRefusal(
 ): string | null {
   const { cluster, spec, status, observed } = view;
   if (spec.backup === undefined) return 'the RaftCluster has no backup destination: set spec.backup';
-  if (isLeaving(cluster)) return 'the RaftCluster is being deleted';
+  const excluded = findStateRefusal('Restore', cluster);
+  if (excluded !== null) return excluded;
   if (spec.paused) return 'the cluster is paused: set spec.paused to false';
-  if (spec.replicas === 0) return 'the cluster is hibernating: raise spec.replicas';
   if (replaces !== (status.clusterID ?? null))
     return `the cluster ID has changed to ${status.clusterID ?? 'none'} since the request: check the cluster, and request the restore again`;
-  if (phaseOf(status) === 'Bootstrapping') return 'the bootstrap is in progress: wait until it has finished';
   const [conflict] = listClusterIdConflicts(view);
   if (conflict !== undefined) return conflict;
   if (isStandbyCluster(view))
@@ -49,7 +48,6 @@ function findNewMemberObstacle({ status, observed }: ClusterView): string | null
     return `the members run ${currentVersion}: upgrade them to ${OLDEST_PEER_RELEASE} or later, or restore into a new RaftCluster`;
   if (failedTemplate !== undefined)
     return `the new members would get a pod template that has failed (${failedTemplate.message}): revert or fix the spec`;
-  if (isRecoveringQuorum(status)) return 'a quorum recovery is in progress: wait until it has finished';
   return observed.volumeObstacle ?? null;
 }
 

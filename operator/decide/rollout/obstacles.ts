@@ -1,11 +1,11 @@
 /** Events in the rest of the cluster that take precedence over a rollout. */
-import { isRecoveringQuorum } from '../../api/phase.ts';
+import { findStateRefusal } from '../../api/state.ts';
 import type { ClusterView, Instance } from '../view/cluster-view.ts';
 import { presumeVoters } from '../view/connectivity.ts';
 
-/** Whether a hibernation or a quorum recovery is stopping the members. */
-export function areMembersStopping({ spec, status }: ClusterView): boolean {
-  return spec.replicas === 0 || isRecoveringQuorum(status);
+/** Whether the cluster's state excludes a rollout, because another procedure stops the members. */
+export function areMembersStopping({ cluster }: ClusterView): boolean {
+  return findStateRefusal('Rollout', cluster) !== null;
 }
 
 export function findOtherVoterDown(view: ClusterView, subject: Instance): Instance | undefined {

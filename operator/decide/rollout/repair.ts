@@ -2,6 +2,8 @@
  * Decides when a repair starts and ends. A repair gives the new template to the members that are already down, as after
  * the user raises a memory limit that was too low. `replaceBrokenPods` restarts them.
  */
+
+import { findStateRefusal } from '../../api/state.ts';
 import { consequence, note, type Outcome, SOON_MS, skip } from '../rule.ts';
 import type { ClusterView, Instance } from '../view/cluster-view.ts';
 import { describeFailure, failedTemplateAdvice } from '../view/failed-template.ts';
@@ -9,7 +11,6 @@ import { awaitsNewTemplate, isNeeded, isRepairAnOutage, needsRepair } from '../v
 import { runsNewTemplate } from '../view/proven-template.ts';
 import { type BetweenAttempts, type History, isDelayed, type StateOf } from '../view/rollout-state.ts';
 import { diagnoseStart, isOverdue } from '../view/start-delay.ts';
-import { areMembersStopping } from './obstacles.ts';
 import { extendRepair, failRepair, finishRepair, interruptAttempt, startRepair } from './transitions.ts';
 
 type Repair = StateOf<'Repair'>;
@@ -52,7 +53,8 @@ function reportAwaitedEdit(view: ClusterView, { failedRepair }: History): Outcom
 }
 
 export function checkRepair(view: ClusterView, repair: Repair): Outcome {
-  if (areMembersStopping(view)) return interruptAttempt(view, repair, 'the members are stopping');
+  const excluded = findStateRefusal('Rollout', view.cluster);
+  if (excluded !== null) return interruptAttempt(view, repair, excluded);
   const added = view.instances
     .filter((instance) => !repair.members.includes(instance.name) && needsRepair(view, instance))
     .map(({ name }) => name);
