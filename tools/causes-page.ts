@@ -1,5 +1,5 @@
-/** The reference page on member causes, with its table generated from operator/decide/view/causes.ts. */
-import { type CausePolicy, causes } from '../operator/decide/view/causes.ts';
+/** The reference page on member causes, with its table generated from operator/view/causes.ts. */
+import { type CausePolicy, causes } from '../operator/view/causes.ts';
 import { replaceRows } from './generated-table.ts';
 
 export const CAUSES_PAGE = 'docs/reference/operator-rules.md';

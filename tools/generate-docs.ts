@@ -15,7 +15,7 @@ writeGeneratedFile(
   'does not match the schema in node/config/settings.ts',
 );
 writeGeneratedFile('docs/reference/etcd-flags.md', etcdFlagsPage(), 'does not match node/config/etcd/flag-table.ts');
-writeGeneratedFile(CAUSES_PAGE, causesPage(), 'does not match operator/decide/view/causes.ts');
+writeGeneratedFile(CAUSES_PAGE, causesPage(), 'does not match operator/view/causes.ts');
 writeGeneratedFile(HEALTH_PAGE, healthPage(), 'does not match node/server/health/policy.ts');
 writeGeneratedFile(LIMITS_PAGE, limitsPage(), 'does not match node/admission/limit-table.ts');
 writeGeneratedFile(

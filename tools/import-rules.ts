@@ -36,6 +36,30 @@ const STORE_ENTRY_POINTS = [
   'commands/txn-size.ts',
 ];
 
+/** The operator's procedures. Each imports only those after it. */
+const PROCEDURES =
+  'deletion standby bootstrap restore recovery healing rollout hibernation membership volumes access identity'.split(
+    ' ',
+  );
+
+/** What all of the operator's pure decision code builds on. */
+const OBSERVATION = ['operator/api/', 'operator/observe/types.ts', 'client/api/', 'node/formats/'];
+const RESOURCES = ['operator/resources/', 'operator/kube/types.ts', 'operator/kube/kinds.ts'];
+
+/** Rules and findings never see a Kubernetes object, and the objects depend only on the RaftCluster and the decision. */
+function procedureModules(name: string, index: number): [string, ModuleRules][] {
+  const lower = [...PROCEDURES.slice(index + 1).map((other) => `${other}/`), 'rule.ts', 'facts.ts', 'finding.ts'];
+  const layers = ['operator/gate/', 'operator/plan/', 'operator/view/', ...OBSERVATION];
+  const allowed = [...lower.map((entry) => `operator/procedures/${entry}`), ...layers];
+  return [
+    [`operator/procedures/${name}/`, { allowed, packages: pureNode }],
+    [
+      `operator/procedures/${name}/objects/`,
+      { allowed: ['operator/api/', 'operator/plan/', ...RESOURCES], packages: pureNode },
+    ],
+  ];
+}
+
 export const modules: Readonly<Record<string, ModuleRules>> = {
   'client/': { allowed: [], packages: ['eventsource-parser', 'undici', '#client', '#client/node', '#client/tls'] },
   // The rest of the client also runs in browsers, so it may not import this module.
@@ -185,7 +209,7 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
       'operator/kube/types.ts',
       'operator/kube/kinds.ts',
       'platform/process/heap-size.ts',
-      'operator/decide/types.ts',
+      'operator/plan/',
       'monitoring/alerts/',
       'monitoring/labels.ts',
       'charts/quorate/files/dashboards/members.json',
@@ -205,37 +229,29 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
       'client/',
     ],
   },
+  'operator/view/': { allowed: OBSERVATION, packages: pureNode },
+  'operator/plan/': { allowed: OBSERVATION, packages: pureNode },
+  'operator/gate/': { allowed: ['operator/plan/', 'operator/view/', ...OBSERVATION], packages: pureNode },
+  'operator/procedures/': { allowed: ['operator/plan/', 'operator/view/', ...OBSERVATION], packages: pureNode },
+  ...Object.fromEntries(PROCEDURES.flatMap(procedureModules)),
   'operator/decide/': {
-    allowed: ['operator/decide/view/', 'operator/api/', 'operator/observe/types.ts', 'client/api/', 'node/formats/'],
+    allowed: ['operator/procedures/', 'operator/gate/', 'operator/plan/', 'operator/view/', ...OBSERVATION],
     packages: pureNode,
   },
-  'operator/decide/view/': {
-    allowed: ['operator/api/', 'operator/observe/types.ts', 'client/api/', 'node/formats/'],
+  'operator/decide/child-objects.ts': {
+    allowed: ['operator/procedures/', 'operator/plan/', 'operator/api/', ...RESOURCES],
     packages: pureNode,
   },
   'operator/backups/': {
-    allowed: ['operator/api/', 'operator/observe/types.ts', 'operator/decide/types.ts'],
+    allowed: ['operator/api/', 'operator/observe/types.ts', 'operator/plan/'],
     packages: pureNode,
   },
   'operator/backups/controller/': { allowed: ['platform/runtime/clock.ts', 'operator/'] },
   'operator/users/controller/': { allowed: ['node/formats/', 'platform/runtime/clock.ts', 'operator/', 'client/'] },
   'operator/users/': { allowed: ['operator/api/', 'operator/members/users.ts'], packages: pureNode },
+  // The status reports the same facts that the operator acts on, such as the leader and the lost members.
   'operator/status/': {
-    allowed: [
-      'operator/api/',
-      'operator/observe/types.ts',
-      'operator/decide/types.ts',
-      // The status reports the same facts that the operator acts on, such as the leader, lost members and rejected
-      // versions.
-      'operator/decide/view/',
-      'operator/decide/lifecycle/authentication.ts',
-      'operator/decide/rollout/begin-upgrade.ts',
-      'operator/decide/blocked-actions.ts',
-      'operator/decide/volumes/foreign-volumes.ts',
-      'operator/decide/recovery/moved-cluster.ts',
-      'operator/decide/recovery/restore-conflict.ts',
-      'client/api/',
-    ],
+    allowed: ['operator/procedures/', 'operator/plan/', 'operator/view/', ...OBSERVATION],
     packages: pureNode,
   },
   'operator/actions/': {
@@ -245,7 +261,8 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
       'operator/kube/',
       'operator/resources/',
       'operator/certificates/',
-      'operator/decide/types.ts',
+      'operator/decide/child-objects.ts',
+      'operator/plan/',
       'operator/members/types.ts',
       'operator/observe/types.ts',
       'operator/observe/cluster-kind.ts',
@@ -331,14 +348,16 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
       'operator/actions/merge-patch.ts',
       'operator/api/',
       'operator/decide/',
+      'operator/gate/',
+      'operator/plan/',
+      'operator/procedures/',
+      'operator/view/',
       'operator/kube/',
       'operator/members/',
       'operator/observe/',
-      'operator/resources/backup-reader-job.ts',
       'operator/resources/drill-job.ts',
       'operator/resources/member-arguments.ts',
       'operator/resources/pod-template.ts',
-      'operator/status/conditions/access.ts',
     ],
   },
   'examples/': { allowed: ['client/'] },
@@ -356,7 +375,7 @@ export const modules: Readonly<Record<string, ModuleRules>> = {
       'node/metrics/etcd/metrics.ts',
       'monitoring/',
       'operator/api/',
-      'operator/decide/view/causes.ts',
+      'operator/view/causes.ts',
       'operator/telemetry/metrics.ts',
       'cli/code-cache.ts',
       'cli/compile-cache.ts',

@@ -10,7 +10,7 @@ import { annotations } from '../../operator/api/names.ts';
 import { encodeRestoreRequest } from '../../operator/api/restore-request.ts';
 import { restoreSource } from '../../operator/api/restore-status.ts';
 import type { RaftCluster } from '../../operator/api/types.ts';
-import { type ClusterView, viewOf } from '../../operator/decide/view/cluster-view.ts';
+import { type ClusterView, viewOf } from '../../operator/view/cluster-view.ts';
 import { UserError } from '../../platform/text/user-error.ts';
 import { type Kubernetes, openKubernetes } from '../access/kubernetes.ts';
 import { openMembers } from '../access/members.ts';

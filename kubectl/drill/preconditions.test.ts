@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { decide } from '../../operator/decide/decide.ts';
-import { viewOf } from '../../operator/decide/view/cluster-view.ts';
+import { settledOf } from '../../operator/observe/testing/healthy.ts';
 import type { Observed } from '../../operator/observe/types.ts';
 import { statusOf } from '../../operator/status/status-of.ts';
-import { settledOf } from '../../operator/status/testing/healthy.ts';
+import { viewOf } from '../../operator/view/cluster-view.ts';
 import { loginBlocker, whyNotSteady } from './preconditions.ts';
 
 function unrestIn(change: Partial<Observed>): string | null {

@@ -1,9 +1,9 @@
 /** Predicts the state after a successful action, as the operator's next reconciliation would observe it. Pure. */
 import type { ApiStatus } from '../../client/api/status.ts';
 import { finalizer, type RaftClusterStatus } from '../../operator/api/types.ts';
-import { effectOf } from '../../operator/decide/action-effect.ts';
-import type { Action } from '../../operator/decide/types.ts';
 import type { Observed, Slot } from '../../operator/observe/types.ts';
+import { effectOf } from '../../operator/plan/action-effect.ts';
+import type { Action } from '../../operator/plan/actions.ts';
 
 /** The observation after an action, or null if its outcome is unpredictable. */
 export function afterAction(now: Observed, action: Action): Observed | null {

@@ -1,6 +1,6 @@
 /** Describes the operator's actions for cluster administrators. */
 import { setName } from '../../operator/api/names.ts';
-import type { Action } from '../../operator/decide/types.ts';
+import type { Action } from '../../operator/plan/actions.ts';
 
 /** @param cluster the name of the RaftCluster */
 export function describeAction(action: Action, cluster: string): string {

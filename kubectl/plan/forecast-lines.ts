@@ -1,5 +1,5 @@
 /** Formats a forecast (the operator's predicted actions) as numbered steps followed by the outcome. */
-import type { Action } from '../../operator/decide/types.ts';
+import type { Action } from '../../operator/plan/actions.ts';
 import { describeAction } from './describe-action.ts';
 import type { Forecast, Step } from './forecast.ts';
 

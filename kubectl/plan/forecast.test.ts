@@ -4,8 +4,6 @@ import { test } from 'node:test';
 import { locationDigest } from '../../operator/api/backup.ts';
 import { type RaftClusterSpecInput, raftClusterSpec } from '../../operator/api/spec.ts';
 import type { RaftClusterStatus } from '../../operator/api/types.ts';
-import { requestedView } from '../../operator/decide/restore/testing/requested.ts';
-import type { Observed } from '../../operator/observe/types.ts';
 import {
   clusterOf,
   configurationOf,
@@ -16,7 +14,9 @@ import {
   settledOf,
   slotOf,
   votersSet,
-} from '../../operator/status/testing/healthy.ts';
+} from '../../operator/observe/testing/healthy.ts';
+import type { Observed } from '../../operator/observe/types.ts';
+import { requestedView } from '../../operator/procedures/restore/testing/requested.ts';
 import { type Forecast, forecast } from './forecast.ts';
 import { forecastLines } from './forecast-lines.ts';
 

@@ -6,11 +6,12 @@
 import { restoresOwnBackups } from '../../operator/api/restore.ts';
 import type { RaftCluster } from '../../operator/api/types.ts';
 import { decide } from '../../operator/decide/decide.ts';
-import type { Action, Plan } from '../../operator/decide/types.ts';
-import { viewOf } from '../../operator/decide/view/cluster-view.ts';
-import { failedTemplateOf } from '../../operator/decide/view/failed-template.ts';
 import type { Observed } from '../../operator/observe/types.ts';
-import { accessRestricted } from '../../operator/status/conditions/access.ts';
+import type { Action } from '../../operator/plan/actions.ts';
+import type { Plan } from '../../operator/plan/decision.ts';
+import { accessRestricted } from '../../operator/procedures/access/status.ts';
+import { viewOf } from '../../operator/view/cluster-view.ts';
+import { failedTemplateOf } from '../../operator/view/failed-template.ts';
 import { afterAction } from './after-action.ts';
 import { settle } from './settle.ts';
 

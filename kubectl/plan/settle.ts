@@ -12,8 +12,8 @@ import { NEWEST_FORMAT } from '../../node/formats/data-formats.ts';
 import { peerService, podHost, podName, ports, type SetName, volumeName } from '../../operator/api/names.ts';
 import { quantityValue } from '../../operator/api/quantity.ts';
 import { archiveToRestore, snapshotSource } from '../../operator/api/restore.ts';
-import type { Decision } from '../../operator/decide/types.ts';
 import type { MemberReport, Observed, PodView, SetView, Slot, VolumeView } from '../../operator/observe/types.ts';
+import type { Decision } from '../../operator/plan/decision.ts';
 
 const setNames: readonly SetName[] = ['Voters', 'Readers'];
 /** Pod timestamps are moved back by this much, so that the operator never waits for a pod to be ready long enough. */

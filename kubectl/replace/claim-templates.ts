@@ -2,8 +2,8 @@
 import { setName } from '../../operator/api/names.ts';
 import { quantityValue } from '../../operator/api/quantity.ts';
 import { listed, verb } from '../../operator/api/sentence.ts';
-import type { ClusterView, Instance } from '../../operator/decide/view/cluster-view.ts';
 import type { VolumeView } from '../../operator/observe/types.ts';
+import type { ClusterView, Instance } from '../../operator/view/cluster-view.ts';
 import type { ClaimTemplate, Situation } from './situation.ts';
 
 /** Unlike the operator's `hasOtherClass`, this compares with the default class if the spec names none. */

@@ -1,10 +1,10 @@
 /** Predicts the volumes of the successors with the operator's own rules, and checks that they suffice. Pure. */
 import { bytesText, quantityValue } from '../../operator/api/quantity.ts';
-import { mayBeHealthy } from '../../operator/decide/gate/manual-replacement.ts';
-import type { Instance } from '../../operator/decide/view/cluster-view.ts';
-import { memberCapacities, newMemberSize, smallestOfMembers } from '../../operator/decide/view/volume-size.ts';
+import { mayBeHealthy } from '../../operator/gate/manual-replacement.ts';
 import { placementOf } from '../../operator/observe/placement/spare-nodes.ts';
 import { capacityBytesOf } from '../../operator/observe/placement/spare-volumes.ts';
+import { memberCapacities, newMemberSize, smallestOfMembers } from '../../operator/procedures/volumes/volume-size.ts';
+import type { Instance } from '../../operator/view/cluster-view.ts';
 import { describeClass, differsFromNewClaims, requestedBytesOf } from './claim-templates.ts';
 import type { Situation } from './situation.ts';
 import { predictVolume, type SuccessorVolume } from './successor-volume.ts';

@@ -1,7 +1,7 @@
 /** Tests what changes between the confirmation and a write. test/operator/simulation/replace.test.ts has whole runs. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { podOf, reportedStatusOf } from '../../operator/status/testing/healthy.ts';
+import { podOf, reportedStatusOf } from '../../operator/observe/testing/healthy.ts';
 import { nextStep } from './next-step.ts';
 import { makePlan } from './plan.ts';
 import { type Changes, claim, down, GIB, situationOf, unbound } from './testing/situations.ts';

@@ -4,12 +4,12 @@
  */
 import { setName } from '../../operator/api/names.ts';
 import { reasonOf } from '../../operator/api/plan-text.ts';
-import { isDependable } from '../../operator/decide/gate/manual-replacement.ts';
-import { transferLeadership } from '../../operator/decide/membership/transfer-leadership.ts';
-import { type ClusterView, type Instance, instanceNamed, ref } from '../../operator/decide/view/cluster-view.ts';
-import { isServing } from '../../operator/decide/view/proven-template.ts';
-import { isReceivingSnapshot } from '../../operator/decide/view/snapshot-transfer.ts';
-import { hasOtherClass } from '../../operator/decide/view/storage-class.ts';
+import { isDependable } from '../../operator/gate/manual-replacement.ts';
+import { transferLeadership } from '../../operator/procedures/membership/transfer-leadership.ts';
+import { hasOtherClass } from '../../operator/procedures/volumes/storage-class.ts';
+import { type ClusterView, type Instance, instanceNamed, ref } from '../../operator/view/cluster-view.ts';
+import { isServing } from '../../operator/view/proven-template.ts';
+import { isReceivingSnapshot } from '../../operator/view/snapshot-transfer.ts';
 import { describeClass, missingSetRefusal, recreationRefusal } from './claim-templates.ts';
 import type { Plan, Target } from './plan.ts';
 import { listRefusals } from './refusals.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { configurationOf, podOf, reportedStatusOf, startMs } from '../../operator/status/testing/healthy.ts';
+import { configurationOf, podOf, reportedStatusOf, startMs } from '../../operator/observe/testing/healthy.ts';
 import { makePlan } from './plan.ts';
 import type { Selection } from './targets.ts';
 import { type Changes, claim, down, GIB, situationOf, spare, unbound } from './testing/situations.ts';

@@ -2,8 +2,8 @@
 
 import { setName } from '../../operator/api/names.ts';
 import { bytesText } from '../../operator/api/quantity.ts';
-import { mayBeHealthy } from '../../operator/decide/gate/manual-replacement.ts';
-import type { Instance } from '../../operator/decide/view/cluster-view.ts';
+import { mayBeHealthy } from '../../operator/gate/manual-replacement.ts';
+import type { Instance } from '../../operator/view/cluster-view.ts';
 import { UserError } from '../../platform/text/user-error.ts';
 import { describeClass, findPreviousClass, listOutdatedTemplates, specifiedBytes } from './claim-templates.ts';
 import { describeMissingVolume, lacksVolume, type NewClaim, predictClaims } from './new-claims.ts';

@@ -7,11 +7,11 @@ import {
   isDependable,
   manualReplacementRefusal,
   mayBeHealthy,
-} from '../../operator/decide/gate/manual-replacement.ts';
-import { admitReplacement } from '../../operator/decide/recovery/replacement-limit.ts';
-import { isReplacing } from '../../operator/decide/view/active-replacement.ts';
-import { type ClusterView, type Instance, instancesOf, isForeign } from '../../operator/decide/view/cluster-view.ts';
-import { findDirectFailure } from '../../operator/decide/view/failed-template.ts';
+} from '../../operator/gate/manual-replacement.ts';
+import { admitReplacement } from '../../operator/procedures/healing/replacement-limit.ts';
+import { isReplacing } from '../../operator/view/active-replacement.ts';
+import { type ClusterView, type Instance, instancesOf, isForeign } from '../../operator/view/cluster-view.ts';
+import { findDirectFailure } from '../../operator/view/failed-template.ts';
 import { conditionOf } from '../status/cluster-lines.ts';
 import { listOutdatedTemplates, missingSetRefusal, recreationRefusal } from './claim-templates.ts';
 import { missingVolumeRefusal, predictClaims, sizeRefusal } from './new-claims.ts';

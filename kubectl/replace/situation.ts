@@ -3,7 +3,6 @@
 import { podSelector, type SetName, setName } from '../../operator/api/names.ts';
 import { quantityValue } from '../../operator/api/quantity.ts';
 import type { RaftCluster } from '../../operator/api/types.ts';
-import { type ClusterView, setNames, viewOf } from '../../operator/decide/view/cluster-view.ts';
 import { isKubeError } from '../../operator/kube/errors.ts';
 import {
   nodeKind,
@@ -21,6 +20,7 @@ import {
   NO_PROVISIONER,
   type Storage,
 } from '../../operator/observe/placement/spare-volumes.ts';
+import { type ClusterView, setNames, viewOf } from '../../operator/view/cluster-view.ts';
 import { UserError } from '../../platform/text/user-error.ts';
 import type { Kubernetes } from '../access/kubernetes.ts';
 import type { MemberAccess } from '../access/members.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Node, PersistentVolume, StorageClass } from '../../operator/kube/kinds.ts';
 import type { Stored } from '../../operator/kube/types.ts';
-import { podOf } from '../../operator/status/testing/healthy.ts';
+import { podOf } from '../../operator/observe/testing/healthy.ts';
 import { predictClaims } from './new-claims.ts';
 import { makePlan } from './plan.ts';
 import { type Changes, claim, situationOf, spare } from './testing/situations.ts';

@@ -1,6 +1,5 @@
 /** Predicts which existing volume a successor's claim gets, and whether its pod can follow. Pure. */
 import { provisionedByAnnotation, volumeName } from '../../operator/api/names.ts';
-import type { Instance } from '../../operator/decide/view/cluster-view.ts';
 import type { PersistentVolume } from '../../operator/kube/kinds.ts';
 import { listConfiningLabels } from '../../operator/observe/placement/disk.ts';
 import { isSuitable } from '../../operator/observe/placement/node-constraints.ts';
@@ -12,6 +11,7 @@ import {
   listNodesOf,
   type Storage,
 } from '../../operator/observe/placement/spare-volumes.ts';
+import type { Instance } from '../../operator/view/cluster-view.ts';
 import { requestedBytesOf } from './claim-templates.ts';
 import type { Situation } from './situation.ts';
 

@@ -1,9 +1,9 @@
 /** Describes what a successor is waiting for, and what the user can do if that does not come. Pure. */
 import { volumeName } from '../../operator/api/names.ts';
 import { bytesText } from '../../operator/api/quantity.ts';
-import { type Instance, isEmpty } from '../../operator/decide/view/cluster-view.ts';
-import { isReceivingSnapshot } from '../../operator/decide/view/snapshot-transfer.ts';
-import { isTooSmallToJoin, wantedSizeIn } from '../../operator/decide/view/volume-size.ts';
+import { isTooSmallToJoin, wantedSizeIn } from '../../operator/procedures/volumes/volume-size.ts';
+import { type Instance, isEmpty } from '../../operator/view/cluster-view.ts';
+import { isReceivingSnapshot } from '../../operator/view/snapshot-transfer.ts';
 import { describeClass } from './claim-templates.ts';
 import { neededBytesOf } from './new-claims.ts';
 import type { Situation } from './situation.ts';

@@ -1,8 +1,8 @@
 /** Selects and orders the members to replace. Pure. */
 
-import { mayBeHealthy } from '../../operator/decide/gate/manual-replacement.ts';
-import { type ClusterView, type Instance, instancesOf, isEmpty } from '../../operator/decide/view/cluster-view.ts';
-import { hasOtherClass } from '../../operator/decide/view/storage-class.ts';
+import { mayBeHealthy } from '../../operator/gate/manual-replacement.ts';
+import { hasOtherClass } from '../../operator/procedures/volumes/storage-class.ts';
+import { type ClusterView, type Instance, instancesOf, isEmpty } from '../../operator/view/cluster-view.ts';
 import { UserError } from '../../platform/text/user-error.ts';
 import { differsFromNewClaims, findOtherClassTemplate } from './claim-templates.ts';
 import type { Situation } from './situation.ts';

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { locationDigest } from '../../operator/api/backup.ts';
 import { decide } from '../../operator/decide/decide.ts';
-import { request, requestedView, type Scene } from '../../operator/decide/restore/testing/requested.ts';
+import { clusterId, ledSlots } from '../../operator/observe/testing/healthy.ts';
+import { request, requestedView, type Scene } from '../../operator/procedures/restore/testing/requested.ts';
 import { statusOf } from '../../operator/status/status-of.ts';
-import { clusterId, ledSlots } from '../../operator/status/testing/healthy.ts';
 import { describeRequest, findRefusal, findStall, listWaits, makeRequest, undoArguments } from './describe-restore.ts';
 
 test('a request names the current cluster, and refuses a time in the future', () => {

@@ -6,10 +6,10 @@ import { isReplacingCluster, phaseOf } from '../../operator/api/phase.ts';
 import type { RestoreRequest } from '../../operator/api/restore-request.ts';
 import type { RestoreSource, RestoreStatus } from '../../operator/api/restore-status.ts';
 import type { RaftCluster } from '../../operator/api/types.ts';
-import { describeFormer } from '../../operator/decide/restore/former-cluster.ts';
-import { findRestoreRefusal } from '../../operator/decide/restore/refusal.ts';
-import type { ClusterView } from '../../operator/decide/view/cluster-view.ts';
-import { describeClusters, readExistingBackups } from '../../operator/decide/view/existing-backups.ts';
+import { describeClusters, readExistingBackups } from '../../operator/procedures/restore/existing-backups.ts';
+import { describeFormer } from '../../operator/procedures/restore/former-cluster.ts';
+import { findRestoreRefusal } from '../../operator/procedures/restore/refusal.ts';
+import type { ClusterView } from '../../operator/view/cluster-view.ts';
 import { UserError } from '../../platform/text/user-error.ts';
 import { conditionOf } from '../status/cluster-lines.ts';
 

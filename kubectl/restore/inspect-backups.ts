@@ -5,7 +5,7 @@ import { Progress, printJson, printLines } from '../../cli/terminal/output.ts';
 import type { RaftCluster } from '../../operator/api/types.ts';
 import type { Job } from '../../operator/kube/kinds.ts';
 import type { KubeApi } from '../../operator/kube/types.ts';
-import { dryRunJob, listJob } from '../../operator/resources/backup-reader-job.ts';
+import { dryRunJob, listJob } from '../../operator/procedures/restore/objects/backup-reader-job.ts';
 import { UserError } from '../../platform/text/user-error.ts';
 import { type CommonOptions, reportLine } from '../common-options.ts';
 import { untilInterrupted } from '../interrupt.ts';

@@ -4,7 +4,7 @@ import { annotations } from '../../operator/api/names.ts';
 import { requestDigest } from '../../operator/api/restore-request.ts';
 import { KubeError } from '../../operator/kube/errors.ts';
 import type { KubeApi } from '../../operator/kube/types.ts';
-import { clusterOf } from '../../operator/status/testing/healthy.ts';
+import { clusterOf } from '../../operator/observe/testing/healthy.ts';
 import { requestRestore } from './request-restore.ts';
 
 /** @returns the number of reports, of at most 200, and the annotation that remains */

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { labels } from '../../operator/api/names.ts';
 import { KubeError } from '../../operator/kube/errors.ts';
-import { dryRunJob } from '../../operator/resources/backup-reader-job.ts';
-import { clusterOf } from '../../operator/status/testing/healthy.ts';
+import { clusterOf } from '../../operator/observe/testing/healthy.ts';
+import { dryRunJob } from '../../operator/procedures/restore/objects/backup-reader-job.ts';
 import { describeDryRun, describeList, dryRunReport, listReport } from './describe-backups.ts';
 import { runReaderJob } from './run-reader-job.ts';
 

@@ -1,12 +1,12 @@
 /** Runs a Job that reads the backup destination, and returns its report. The Job is always deleted at the end. */
 import type * as z from 'zod';
 import { commandContainer } from '../../operator/api/names.ts';
-import { LOST_REPORT_ADVICE } from '../../operator/decide/view/lost-report.ts';
 import { type Job, jobKind, type Pod, podKind } from '../../operator/kube/kinds.ts';
 import type { KubeApi, Stored } from '../../operator/kube/types.ts';
 import { whyNotReady } from '../../operator/observe/jobs/backup-runs.ts';
 import { findContainer, readReport } from '../../operator/observe/pods/command-result.ts';
 import { Warnings } from '../../operator/observe/pods/warning-events.ts';
+import { LOST_REPORT_ADVICE } from '../../operator/view/lost-report.ts';
 import { UserError } from '../../platform/text/user-error.ts';
 import { isTransient } from '../access/transient-errors.ts';
 import { warn } from '../common-options.ts';

@@ -4,10 +4,7 @@ import { test } from 'node:test';
 import type { ApiStatus } from '../../client/api/status.ts';
 import type { MemberStatus } from '../../operator/api/types.ts';
 import { decide } from '../../operator/decide/decide.ts';
-import { viewOf } from '../../operator/decide/view/cluster-view.ts';
 import { classifyUnschedulable } from '../../operator/observe/pods/pod-causes.ts';
-import type { Observed, PodView, Slot, VolumeView } from '../../operator/observe/types.ts';
-import { statusOf } from '../../operator/status/status-of.ts';
 import {
   clusterOf,
   ledSlots,
@@ -16,7 +13,10 @@ import {
   reportedStatusOf,
   settledOf,
   startMs,
-} from '../../operator/status/testing/healthy.ts';
+} from '../../operator/observe/testing/healthy.ts';
+import type { Observed, PodView, Slot, VolumeView } from '../../operator/observe/types.ts';
+import { statusOf } from '../../operator/status/status-of.ts';
+import { viewOf } from '../../operator/view/cluster-view.ts';
 import { formatAge, parseSeconds } from '../duration.ts';
 import { clusterLines } from './cluster-lines.ts';
 import { memberTable, memberViews, outsideViews } from './member-table.ts';

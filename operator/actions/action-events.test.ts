@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Action } from '../decide/types.ts';
+import type { Action } from '../plan/actions.ts';
 import { doneEvent, failedEvent, refusedEvent } from './action-events.ts';
 
 const object = { name: 'db-1', uid: 'u', resourceVersion: '7' };

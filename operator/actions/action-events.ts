@@ -1,6 +1,7 @@
 /** Builds the Kubernetes event that reports an action to the user. Pure. */
 import { sentence } from '../api/sentence.ts';
-import type { Action, ActionEvent, Plan } from '../decide/types.ts';
+import type { Action, ActionEvent } from '../plan/actions.ts';
+import type { Plan } from '../plan/decision.ts';
 
 /** The subject and reason of an action. Events include both, so that users can see why a pod disappeared. */
 type Why = Pick<Plan, 'subject' | 'reason'>;

@@ -1,9 +1,9 @@
 /** A failed write is reported as waiting, and eventually as a lack of progress. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { viewOf } from '../decide/view/cluster-view.ts';
+import { decisionOf, observedOf, startMs } from '../observe/testing/healthy.ts';
 import { statusOf } from '../status/status-of.ts';
-import { decisionOf, observedOf, startMs } from '../status/testing/healthy.ts';
+import { viewOf } from '../view/cluster-view.ts';
 import { blockedPlan } from './blocked-plan.ts';
 
 const problem = 'apply StatefulSet apps/db: spec.template.spec.containers[1].image: Required value';

@@ -1,5 +1,5 @@
 /** Builds the `status.plan` to show when a reconciliation could not carry out its decision. Pure. */
-import type { Plan } from '../decide/types.ts';
+import type { Plan } from '../plan/decision.ts';
 
 /** @param problem describes the failure. The text must be the same for every attempt. */
 export function blockedPlan(plan: Plan, problem: string): Plan {

@@ -6,13 +6,13 @@
 
 import { annotations, labels } from '../api/names.ts';
 import type { RaftCluster } from '../api/types.ts';
+import { prunedKinds } from '../decide/child-objects.ts';
 import { controllerOf } from '../kube/controller-of.ts';
 import { isKubeError } from '../kube/errors.ts';
 import { type Job, jobKind, secretKind, statefulSetKind } from '../kube/kinds.ts';
 import type { Kind, KubeApi, KubeObject, ObjectMeta, Stored } from '../kube/types.ts';
 import { isDetachedFrom } from '../observe/cluster/ownership.ts';
 import { childMeta } from '../resources/child-meta.ts';
-import { prunedKinds } from '../resources/child-objects.ts';
 import { detachedAnnotations } from '../resources/deletion-protection.ts';
 import { hashOf } from '../resources/hash.ts';
 import type { ChildObject } from '../resources/types.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ApiStatus } from '../../client/api/status.ts';
+import { slotOf } from '../observe/testing/healthy.ts';
 import type { Observed, Slot } from '../observe/types.ts';
-import { slotOf } from '../status/testing/healthy.ts';
 import { reachableMembers } from './reachable-members.ts';
 import { observedCluster, statusOf } from './testing/observed.ts';
 

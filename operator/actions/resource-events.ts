@@ -7,8 +7,8 @@ import { labels } from '../api/names.ts';
 import { type RefusedWrite, refusalWithAdvice } from '../api/refused-write.ts';
 import { listed, sentence, verb } from '../api/sentence.ts';
 import type { RaftClusterStatus } from '../api/types.ts';
-import type { ActionEvent } from '../decide/types.ts';
 import { endpointSliceKind } from '../kube/kinds.ts';
+import type { ActionEvent } from '../plan/actions.ts';
 import type { ChildWrite } from './children.ts';
 import {
   type CompletedWrite,

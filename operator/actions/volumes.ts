@@ -1,10 +1,10 @@
 /** Actions on volumes. These are the only actions that can lose data. */
 import { annotations, argoCdProtection, homeOf } from '../api/names.ts';
-import type { Action, VolumeRef } from '../decide/types.ts';
 import { isKubeError } from '../kube/errors.ts';
 import { type PersistentVolumeClaim, persistentVolumeClaimKind } from '../kube/kinds.ts';
 import type { Stored } from '../kube/types.ts';
 import type { Observed } from '../observe/types.ts';
+import type { Action, VolumeRef } from '../plan/actions.ts';
 import type { ActionContext, Outcome } from './context.ts';
 import { requireUnchanged } from './preconditions.ts';
 import { reachableMembers } from './reachable-members.ts';

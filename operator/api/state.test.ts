@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { clusterOf } from '../status/testing/healthy.ts';
+import { clusterOf } from '../observe/testing/healthy.ts';
 import { findStateRefusal, type Procedure, statesOf } from './state.ts';
 import type { RaftCluster } from './types.ts';
 

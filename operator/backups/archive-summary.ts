@@ -1,6 +1,6 @@
 /** Adds the log archiver's state to `status.backup`, and reports a change of timeline. Pure. */
 import type { BackupStatus } from '../api/types.ts';
-import type { ActionEvent } from '../decide/types.ts';
+import type { ActionEvent } from '../plan/actions.ts';
 
 export type ArchiveState = NonNullable<BackupStatus['log']> & Pick<BackupStatus, 'timeline' | 'everyRevisionSince'>;
 

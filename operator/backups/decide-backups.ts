@@ -11,8 +11,8 @@ import { type BackupScope, currentBackups, stampOf } from '../api/backup-scope.t
 import { nextTime } from '../api/schedule.ts';
 import { findStateRefusal } from '../api/state.ts';
 import type { BackupStatus, RaftCluster } from '../api/types.ts';
-import type { ActionEvent } from '../decide/types.ts';
 import type { BackupRun } from '../observe/types.ts';
+import type { ActionEvent } from '../plan/actions.ts';
 import { awaitedLastBackup, missingRestoreRun, type NewRun } from './restore-backups.ts';
 import { isOnDemand, knownBackups, notingRemovals } from './retention.ts';
 import { type EvaluatedRun, isOver, nextStatus, oldestFirst } from './run-status.ts';

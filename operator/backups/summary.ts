@@ -4,8 +4,8 @@
  */
 import { wholeSentence } from '../api/sentence.ts';
 import type { BackupStatus } from '../api/types.ts';
-import type { ActionEvent } from '../decide/types.ts';
 import type { BackupRun } from '../observe/types.ts';
+import type { ActionEvent } from '../plan/actions.ts';
 import { type EvaluatedRun, isOver, isVerified, oldestFirst, problemOf } from './run-status.ts';
 
 /**

@@ -3,9 +3,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ConditionType, RaftClusterSpecInput } from '../api/types.ts';
-import { warnRefused } from '../observe/testing/warnings.ts';
-import type { BlockedAction, Observed, Slot } from '../observe/types.ts';
-import { statusOf } from '../status/status-of.ts';
 import {
   configurationOf,
   ledSlots,
@@ -16,11 +13,14 @@ import {
   startMs,
   volumeOf,
   votersSet,
-} from '../status/testing/healthy.ts';
+} from '../observe/testing/healthy.ts';
+import { warnRefused } from '../observe/testing/warnings.ts';
+import type { BlockedAction, Observed, Slot } from '../observe/types.ts';
+import type { Action } from '../plan/actions.ts';
+import { statusOf } from '../status/status-of.ts';
+import { viewOf } from '../view/cluster-view.ts';
 import { actionKey } from './blocked-actions.ts';
 import { decide } from './decide.ts';
-import type { Action } from './types.ts';
-import { viewOf } from './view/cluster-view.ts';
 
 const GIB = 2 ** 30;
 const problem = 'exceeded quota: team, requested: requests.storage=2Gi';

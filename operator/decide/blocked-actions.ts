@@ -4,11 +4,11 @@
  * a backoff. The plan lists both as blockers.
  */
 
-import type { BlockedAction } from '../observe/types.ts';
-import { checkSafety } from './gate/gate.ts';
-import { firstOf, note, type Outcome, wait } from './rule.ts';
-import type { Action } from './types.ts';
-import type { ClusterView } from './view/cluster-view.ts';
+import { checkSafety } from '../gate/gate.ts';
+import type { Action } from '../plan/actions.ts';
+import { firstOf, note, type Outcome, wait } from '../procedures/rule.ts';
+import type { ClusterView } from '../view/cluster-view.ts';
+import { blockerText } from '../view/refused-writes.ts';
 
 /**
  * Identifies an action across reconciliations. The key omits values that vary between attempts: resourceVersions, a
@@ -38,8 +38,4 @@ function nextStep(view: ClusterView, proposal: Extract<Outcome, { kind: 'Action'
   if (known === undefined) return proposal;
   const skipped = [{ action, subject, reason }];
   return { kind: 'Note', blockers: [blockerText(known)], requeueAfterMs: null, mayTakeAnyTime: false, skipped };
-}
-
-export function blockerText({ task, problem }: BlockedAction): string {
-  return `could not ${task}: ${problem}`;
 }

@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { raftClusterSpec } from '../api/spec.ts';
 import type { RaftClusterSpec, RaftClusterSpecInput } from '../api/types.ts';
+import { viewOf } from '../view/cluster-view.ts';
 import { decide } from './decide.ts';
 import { type Bug, bugs } from './testing/injected-bugs.ts';
 import { isRecovering } from './testing/invariants.ts';
@@ -11,7 +12,6 @@ import { type Decide, explore, reconcileOnce, seeded, untilQuiet, Violation, wal
 import { observeWorld } from './testing/observe-world.ts';
 import { faultMoves, isConverged, loseStatus, type Move, progressMoves } from './testing/transitions.ts';
 import { newWorld, type World } from './testing/world.ts';
-import { viewOf } from './view/cluster-view.ts';
 
 const specOf = (spec: RaftClusterSpecInput): RaftClusterSpec => raftClusterSpec.parse({ image: 'a', ...spec });
 

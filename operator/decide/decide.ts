@@ -4,13 +4,13 @@
  * operator resumes its work after a crash.
  */
 
+import type { Decision, Plan, PlannedAction } from '../plan/decision.ts';
+import { type Outcome, sooner } from '../procedures/rule.ts';
+import { type ClusterView, isConfigured } from '../view/cluster-view.ts';
+import { refusedWrites } from '../view/refused-writes.ts';
 import { unlessBlocked } from './blocked-actions.ts';
 import { desiredStateOf } from './desired-state.ts';
-import { type Outcome, sooner } from './rule.ts';
 import { rules, rulesWithConfiguration, rulesWithoutConfiguration } from './rules.ts';
-import type { Decision, Plan, PlannedAction } from './types.ts';
-import { type ClusterView, isConfigured } from './view/cluster-view.ts';
-import { refusedWrites } from './view/refused-writes.ts';
 
 export function decide(view: ClusterView): Decision {
   const causes = new Set<string>();

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { finalizer } from '../api/types.ts';
-import type { Observed } from '../observe/types.ts';
 import {
   clusterOf,
   configurationOf,
@@ -11,10 +10,11 @@ import {
   podOf,
   reportedStatusOf,
   slotOf,
-} from '../status/testing/healthy.ts';
+} from '../observe/testing/healthy.ts';
+import type { Observed } from '../observe/types.ts';
+import { viewOf } from '../view/cluster-view.ts';
 import { decide } from './decide.ts';
 import { desiredStateOf } from './desired-state.ts';
-import { viewOf } from './view/cluster-view.ts';
 
 const target = { replicas: 3, readReplicas: 0, generation: 1 };
 const bare = clusterOf({}, { image, target, hasFormed: true });

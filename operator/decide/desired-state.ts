@@ -6,9 +6,15 @@
 import { isLeaving } from '../api/deletion.ts';
 import type { SetName } from '../api/names.ts';
 import { isStoppedForRecovery, phaseOf } from '../api/phase.ts';
-import { chooseNext } from './rollout/rolling-update.ts';
-import type { DesiredState } from './types.ts';
-import { chooseDefaultAccess, listIsolatingSelectors, withholdsExternalService } from './view/access.ts';
+import type { DesiredState } from '../plan/decision.ts';
+import {
+  chooseDefaultAccess,
+  listIsolatingSelectors,
+  withholdsExternalService,
+} from '../procedures/access/wanted-access.ts';
+import { usableSize } from '../procedures/identity/foreign-volumes.ts';
+import { isRestoredWithoutClaims, judgeExistingBackups } from '../procedures/restore/existing-backups.ts';
+import { chooseNext } from '../procedures/rollout/rolling-update.ts';
 import {
   type ClusterView,
   endOfData,
@@ -18,15 +24,13 @@ import {
   quorumOf,
   reportOfLeader,
   setNames,
-} from './view/cluster-view.ts';
-import { hasCertificateError, presumeVoters } from './view/connectivity.ts';
-import { isRestoredWithoutClaims, judgeExistingBackups } from './view/existing-backups.ts';
-import { chooseTemplate } from './view/held-template.ts';
-import { placesInitialVoters } from './view/initial-spread.ts';
-import { endangeredData } from './view/last-copy.ts';
-import { borrowsTemplate, findProvenTemplate } from './view/proven-template.ts';
-import { computeRevision, readRollout } from './view/rollout-state.ts';
-import { usableSize } from './volumes/foreign-volumes.ts';
+} from '../view/cluster-view.ts';
+import { hasCertificateError, presumeVoters } from '../view/connectivity.ts';
+import { chooseTemplate } from '../view/held-template.ts';
+import { placesInitialVoters } from '../view/initial-spread.ts';
+import { endangeredData } from '../view/last-copy.ts';
+import { borrowsTemplate, findProvenTemplate } from '../view/proven-template.ts';
+import { computeRevision, readRollout } from '../view/rollout-state.ts';
 
 export function desiredStateOf(view: ClusterView, mayApply: boolean): DesiredState {
   const { status, spec, observed, leader } = view;

@@ -3,7 +3,6 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ApiStatus } from '../../client/api/status.ts';
 import type { RaftClusterSpecInput, RaftClusterStatus } from '../api/types.ts';
-import type { Observed, Slot, VolumeView } from '../observe/types.ts';
 import {
   clusterId,
   configurationOf,
@@ -17,11 +16,12 @@ import {
   startMs,
   volumeOf,
   votersSet,
-} from '../status/testing/healthy.ts';
+} from '../observe/testing/healthy.ts';
+import type { Observed, Slot, VolumeView } from '../observe/types.ts';
+import type { Decision } from '../plan/decision.ts';
+import { continueReplacement } from '../procedures/healing/replace-member.ts';
+import { isConfigured, viewOf } from '../view/cluster-view.ts';
 import { decide } from './decide.ts';
-import { continueReplacement } from './recovery/replace-member.ts';
-import type { Decision } from './types.ts';
-import { isConfigured, viewOf } from './view/cluster-view.ts';
 
 const decideOn = (observed: Observed): Decision => decide(viewOf(observed));
 const reporting = (status: ApiStatus): Partial<Slot> => ({ report: { kind: 'Answered', status } });

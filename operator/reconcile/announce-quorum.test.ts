@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Pod } from '../kube/kinds.ts';
 import type { Stored } from '../kube/types.ts';
-import { clusterId, clusterOf, configurationOf } from '../status/testing/healthy.ts';
+import { clusterId, clusterOf, configurationOf } from '../observe/testing/healthy.ts';
 import { announceQuorum } from './announce-quorum.ts';
 
 type PodState = 'Ready' | 'Unready' | 'Terminating';

@@ -8,10 +8,10 @@ import { contentOf, objectOf, type ResourceWrite } from '../actions/resource-wri
 import type { RefusedWrite } from '../api/refused-write.ts';
 import type { RaftClusterStatus } from '../api/types.ts';
 import { actionKey } from '../decide/blocked-actions.ts';
-import type { Action } from '../decide/types.ts';
 import type { Random } from '../kube/types.ts';
 import type { MemberTls } from '../members/connections.ts';
 import type { BlockedAction } from '../observe/types.ts';
+import type { Action } from '../plan/actions.ts';
 import { BlockedWork } from './blocked-work.ts';
 import { RequeueBackoff } from './requeue-backoff.ts';
 import { SecretReader } from './secret-reader.ts';

@@ -3,13 +3,14 @@
 import type { Clock } from '../../platform/runtime/clock.ts';
 import { type ResourceWrite, roleLabels } from '../actions/resource-writes.ts';
 import type { OperatorCaches } from '../cache/caches.ts';
-import type { Action, Decision } from '../decide/types.ts';
-import { type ClusterView, viewOf } from '../decide/view/cluster-view.ts';
 import type { StatefulSet } from '../kube/kinds.ts';
 import type { ObjectName, Stored } from '../kube/types.ts';
 import { type ObserverParts, observe } from '../observe/observe.ts';
 import type { Source } from '../observe/source.ts';
 import type { Observed } from '../observe/types.ts';
+import type { Action } from '../plan/actions.ts';
+import type { Decision } from '../plan/decision.ts';
+import { type ClusterView, viewOf } from '../view/cluster-view.ts';
 import type { ClusterMemory } from './cluster-memory.ts';
 import { pendingChildren, pendingJobs, pendingProtection } from './pending-children.ts';
 import { pendingMetadata } from './pending-metadata.ts';

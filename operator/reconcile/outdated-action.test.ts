@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Action } from '../decide/types.ts';
-import { settledOf } from '../status/testing/healthy.ts';
+import { settledOf } from '../observe/testing/healthy.ts';
+import type { Action } from '../plan/actions.ts';
 import { whyOutdated } from './outdated-action.ts';
 
 test('scaling needs recent reports only if it stops a pod', () => {

@@ -1,6 +1,7 @@
 /** Member reports have no resourceVersion, so only their age protects the actions that rely on them. Pure. */
-import type { Action } from '../decide/types.ts';
+
 import type { Observed } from '../observe/types.ts';
+import type { Action } from '../plan/actions.ts';
 
 const MAX_REPORT_AGE_MS = 30_000;
 

@@ -7,9 +7,9 @@ import type { OperatorCaches } from '../cache/caches.ts';
 import { trimPod } from '../cache/trim-objects.ts';
 import { type Job, podDisruptionBudgetKind, serviceKind } from '../kube/kinds.ts';
 import { isSourceMarked } from '../observe/jobs/source-mark.ts';
+import { clusterOf, decisionOf, observedOf } from '../observe/testing/healthy.ts';
+import { templateTestJob } from '../procedures/rollout/objects/template-test-job.ts';
 import { childMeta } from '../resources/child-meta.ts';
-import { templateTestJob } from '../resources/template-test-job.ts';
-import { clusterOf, decisionOf, observedOf } from '../status/testing/healthy.ts';
 import { pendingChildren, pendingProtection } from './pending-children.ts';
 
 function protectionWrites(spec: RaftClusterSpecInput, services: string[], finalizers = [finalizer]): string[] {

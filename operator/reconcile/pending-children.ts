@@ -17,7 +17,7 @@ import {
 import { readSavedTemplate } from '../api/saved-template.ts';
 import { finalizer, orphanFinalizer, type RaftCluster } from '../api/types.ts';
 import type { OperatorCaches } from '../cache/caches.ts';
-import type { DesiredState } from '../decide/types.ts';
+import { childObjects } from '../decide/child-objects.ts';
 import { controllerOf } from '../kube/controller-of.ts';
 import {
   type Job,
@@ -32,11 +32,11 @@ import {
 import type { Cache, Kind, KubeObject, ObjectMeta, Stored } from '../kube/types.ts';
 import { ownerUidOf } from '../observe/cluster/ownership.ts';
 import type { Observed } from '../observe/types.ts';
-import { backupCheckJob } from '../resources/backup-check-job.ts';
-import { childObjects } from '../resources/child-objects.ts';
+import type { DesiredState } from '../plan/decision.ts';
+import { backupCheckJob } from '../procedures/restore/objects/backup-check-job.ts';
+import { templateTestJob } from '../procedures/rollout/objects/template-test-job.ts';
+import { sourceMarkerJob } from '../procedures/standby/objects/source-marker-job.ts';
 import { deletionMarkerService } from '../resources/deletion-protection.ts';
-import { sourceMarkerJob } from '../resources/source-marker-job.ts';
-import { templateTestJob } from '../resources/template-test-job.ts';
 import type { ChildObject, LeaderAddress, LiveSet } from '../resources/types.ts';
 import { withCommonMetadata } from '../resources/user-metadata.ts';
 

@@ -5,12 +5,13 @@ import { leaderEvent, stalledEvent } from '../actions/resource-events.ts';
 import { writeStatus } from '../actions/write-status.ts';
 import type { RaftCluster, RaftClusterStatus } from '../api/types.ts';
 import { definedOf } from '../cache/defined-of.ts';
-import type { ActionEvent, Decision } from '../decide/types.ts';
-import type { ClusterView } from '../decide/view/cluster-view.ts';
 import type { EventRecorder, KubeApi } from '../kube/types.ts';
 import { clusterEventSubject } from '../observe/cluster-kind.ts';
+import type { ActionEvent } from '../plan/actions.ts';
+import type { Decision } from '../plan/decision.ts';
 import type { Log } from '../telemetry/logging.ts';
 import type { OperatorMetrics } from '../telemetry/metrics.ts';
+import type { ClusterView } from '../view/cluster-view.ts';
 import type { ClusterMemory } from './cluster-memory.ts';
 import type { DecidedView } from './evaluate.ts';
 

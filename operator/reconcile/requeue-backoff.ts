@@ -3,7 +3,7 @@
  * is a write that the API server rejects because the operator's copy of the object is outdated.
  */
 import { backoffMs } from '../../platform/runtime/backoff.ts';
-import type { Action } from '../decide/types.ts';
+import type { Action } from '../plan/actions.ts';
 
 const BACKOFF = { minMs: 250, maxMs: 10_000 };
 /** A drain is repeated on purpose, and would expire during a backoff. */

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { decide } from '../decide/decide.ts';
 import { KubeError } from '../kube/errors.ts';
-import { ledSlots, settledOf, volumeOf } from '../status/testing/healthy.ts';
+import { ledSlots, settledOf, volumeOf } from '../observe/testing/healthy.ts';
 import { createLog } from '../telemetry/logging.ts';
 import { createOperatorMetrics } from '../telemetry/metrics.ts';
 import { ClusterMemory } from './cluster-memory.ts';

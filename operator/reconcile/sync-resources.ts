@@ -16,9 +16,9 @@ import {
 } from '../actions/resource-writes.ts';
 import type { RefusedWrite } from '../api/refused-write.ts';
 import type { RaftCluster } from '../api/types.ts';
-import type { ActionEvent } from '../decide/types.ts';
 import { isKubeError } from '../kube/errors.ts';
 import type { KubeApi } from '../kube/types.ts';
+import type { ActionEvent } from '../plan/actions.ts';
 import { errorCode } from '../telemetry/error-code.ts';
 import type { Log } from '../telemetry/logging.ts';
 import type { OperatorMetrics } from '../telemetry/metrics.ts';

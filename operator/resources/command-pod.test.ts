@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { RaftClusterSpecInput } from '../api/types.ts';
+import { restorer } from '../procedures/restore/objects/restorer.ts';
+import { follower } from '../procedures/standby/objects/follower.ts';
 import { drillJob } from './drill-job.ts';
-import { follower } from './follower.ts';
 import { logArchiver } from './log-archiver.ts';
 import { templateHash } from './pod-template.ts';
-import { restorer } from './restorer.ts';
 import { clusterOf, desired } from './testing/specs.ts';
 
 const destination = { volume: { claimName: 'backups' } };

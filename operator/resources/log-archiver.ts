@@ -2,8 +2,8 @@
 import { archivesLog } from '../api/archived-log.ts';
 import { backupPodLabels, labels, logArchiver as nameOf } from '../api/names.ts';
 import type { RaftCluster } from '../api/types.ts';
-import type { DesiredState } from '../decide/types.ts';
 import type { Deployment } from '../kube/kinds.ts';
+import type { DesiredState } from '../plan/decision.ts';
 import { backupPod, scratch } from './backup-pod.ts';
 import { singlePodDeployment } from './single-pod-deployment.ts';
 

@@ -6,13 +6,13 @@ import { parseAllDocuments } from 'yaml';
 import type { SetName } from '../api/names.ts';
 import type { RaftClusterSpecInput } from '../api/spec.ts';
 import type { RaftCluster } from '../api/types.ts';
+import { childObjects } from '../decide/child-objects.ts';
 import type { Deployment, NetworkPolicy } from '../kube/kinds.ts';
+import { restorer } from '../procedures/restore/objects/restorer.ts';
+import { follower } from '../procedures/standby/objects/follower.ts';
 import { backupJob } from './backup-job.ts';
-import { childObjects } from './child-objects.ts';
 import { drillJob } from './drill-job.ts';
-import { follower } from './follower.ts';
 import { logArchiver } from './log-archiver.ts';
-import { restorer } from './restorer.ts';
 import { type Caller, type Pod, passes } from './testing/network.ts';
 import { clusterOf, desired, nothingLive } from './testing/specs.ts';
 

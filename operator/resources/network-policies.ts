@@ -18,8 +18,8 @@ import {
 import type { LabelSelector } from '../api/network-policy.ts';
 import { sidecarPorts } from '../api/sidecar-ports.ts';
 import type { RaftCluster } from '../api/types.ts';
-import type { DesiredState } from '../decide/types.ts';
 import type { Deployment, NetworkPolicy } from '../kube/kinds.ts';
+import type { DesiredState } from '../plan/decision.ts';
 import { childMeta } from './child-meta.ts';
 import { hashOf } from './hash.ts';
 import { archiverPort, logArchiverLabels } from './log-archiver.ts';

@@ -4,8 +4,8 @@
  */
 import { labels } from '../api/names.ts';
 import type { RaftCluster } from '../api/types.ts';
-import type { DesiredState } from '../decide/types.ts';
 import type { PodDisruptionBudget } from '../kube/kinds.ts';
+import type { DesiredState } from '../plan/decision.ts';
 import { childMeta } from './child-meta.ts';
 
 /** Null if the cluster should have no budget. */

@@ -5,8 +5,8 @@
 import { annotations, labels, memberContainer, setLabel } from '../api/names.ts';
 import { isReloaderVariable } from '../api/restart-request.ts';
 import type { RaftCluster } from '../api/types.ts';
-import type { TemplateChoice } from '../decide/types.ts';
 import type { Container } from '../kube/kinds.ts';
+import type { TemplateChoice } from '../plan/decision.ts';
 import type { PodTemplate } from './pod-template.ts';
 import { rescheduleAsReader } from './scheduling.ts';
 import type { LiveSet } from './types.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { follower } from '../procedures/standby/objects/follower.ts';
 import { drillJob } from './drill-job.ts';
-import { follower } from './follower.ts';
 import { clusterOf } from './testing/specs.ts';
 
 test("the follower and a drill without a restore run under the members' service account", () => {

@@ -1,8 +1,8 @@
 /** The Services of a cluster, and the EndpointSlice behind the leader's Service. */
 import * as names from '../api/names.ts';
 import type { RaftCluster } from '../api/types.ts';
-import type { DesiredState } from '../decide/types.ts';
 import type { EndpointSlice, Service } from '../kube/kinds.ts';
+import type { DesiredState } from '../plan/decision.ts';
 import { childMeta } from './child-meta.ts';
 import { clientScheme } from './member-arguments.ts';
 import type { LeaderAddress } from './types.ts';

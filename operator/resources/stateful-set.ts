@@ -1,8 +1,8 @@
 /** The two StatefulSets of a cluster: one for voters, one for read replicas, which never vote. */
 import * as names from '../api/names.ts';
 import type { RaftCluster } from '../api/types.ts';
-import type { DesiredState } from '../decide/types.ts';
 import type { StatefulSet } from '../kube/kinds.ts';
+import type { DesiredState } from '../plan/decision.ts';
 import { childMeta, clusterLabels } from './child-meta.ts';
 import { podTemplate } from './pod-template.ts';
 import { lendTemplates, renderTemplates } from './proven-template.ts';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { childObjects } from '../decide/child-objects.ts';
 import type { StatefulSet } from '../kube/kinds.ts';
 import { backupJob, raftBackup } from './backup-job.ts';
 import { backupAccount } from './backup-pod.ts';
-import { childObjects } from './child-objects.ts';
 import { templateHash } from './pod-template.ts';
 import { statefulSet } from './stateful-set.ts';
 import { clusterOf, desired, nothingLive } from './testing/specs.ts';

@@ -6,11 +6,11 @@
 
 import type { ApiMember } from '../../client/api/membership.ts';
 import type { MemberStatus, RaftClusterStatus } from '../api/types.ts';
-import { type ClusterView, type Instance, isoTime } from '../decide/view/cluster-view.ts';
-import { trackNoContact } from '../decide/view/dead-node.ts';
-import { isLost } from '../decide/view/lost-members.ts';
-import { snapshotSeenMs } from '../decide/view/snapshot-transfer.ts';
-import { notReadyReason } from '../decide/view/status-reasons.ts';
+import { type ClusterView, type Instance, isoTime } from '../view/cluster-view.ts';
+import { trackNoContact } from '../view/dead-node.ts';
+import { isLost } from '../view/lost-members.ts';
+import { snapshotSeenMs } from '../view/snapshot-transfer.ts';
+import { notReadyReason } from '../view/status-reasons.ts';
 
 export function memberStatuses(view: ClusterView, previous: RaftClusterStatus): readonly MemberStatus[] {
   return view.instances

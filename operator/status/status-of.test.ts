@@ -4,11 +4,7 @@ import type { ParkedReason } from '../../client/api/status.ts';
 import { raftClusterStatus } from '../api/status.ts';
 import type { Condition, ConditionType, RaftClusterStatus } from '../api/types.ts';
 import { decide } from '../decide/decide.ts';
-import type { Decision } from '../decide/types.ts';
-import { viewOf } from '../decide/view/cluster-view.ts';
 import { classifyUnschedulable } from '../observe/pods/pod-causes.ts';
-import type { Observed, Slot, VolumeView } from '../observe/types.ts';
-import { statusOf } from './status-of.ts';
 import {
   clusterId,
   clusterOf,
@@ -26,7 +22,11 @@ import {
   startMs,
   volumeOf,
   votersSet,
-} from './testing/healthy.ts';
+} from '../observe/testing/healthy.ts';
+import type { Observed, Slot, VolumeView } from '../observe/types.ts';
+import type { Decision } from '../plan/decision.ts';
+import { viewOf } from '../view/cluster-view.ts';
+import { statusOf } from './status-of.ts';
 
 const formed: RaftClusterStatus = clusterOf().status;
 const later = (seconds: number): number => startMs + seconds * 1000;

@@ -13,19 +13,22 @@ import {
   type MemberStatus,
   type RaftClusterStatus,
 } from '../api/types.ts';
-import type { Decision } from '../decide/types.ts';
-import type { ClusterView } from '../decide/view/cluster-view.ts';
-import { listOriginalClaims } from '../decide/view/restored-volumes.ts';
-import { dataFormatOf } from '../decide/view/upgrade-path.ts';
 import type { VolumeView } from '../observe/types.ts';
-import { accessRestricted } from './conditions/access.ts';
+import type { Decision } from '../plan/decision.ts';
+import { accessRestricted } from '../procedures/access/status.ts';
+import { type Facts, factsOf } from '../procedures/facts.ts';
+import type { Finder } from '../procedures/finding.ts';
+import { dataConsistent } from '../procedures/healing/status.ts';
+import { clusterIdConsistent } from '../procedures/identity/status.ts';
+import { membersUpToDate } from '../procedures/rollout/status.ts';
+import { listOriginalClaims } from '../procedures/volumes/restored-volumes.ts';
+import { storageReady } from '../procedures/volumes/status.ts';
+import type { ClusterView } from '../view/cluster-view.ts';
+import { dataFormatOf } from '../view/upgrade-path.ts';
 import { available } from './conditions/available.ts';
 import { backedUp } from './conditions/backed-up.ts';
-import { clusterIdConsistent } from './conditions/cluster-id.ts';
-import { dataConsistent } from './conditions/data-consistent.ts';
 import { degraded } from './conditions/degraded.ts';
 import { disruptionBudget, drainBlocked } from './conditions/disruption.ts';
-import type { Finder } from './conditions/finding.ts';
 import { evenVoters, paused } from './conditions/from-spec.ts';
 import { memorySufficient } from './conditions/memory.ts';
 import { survivesNodeLoss } from './conditions/node-loss.ts';
@@ -33,10 +36,7 @@ import { planSince, progressing } from './conditions/progressing.ts';
 import { ready } from './conditions/ready.ts';
 import { soleOperator } from './conditions/sole-operator.ts';
 import { stalled } from './conditions/stalled.ts';
-import { storageReady } from './conditions/storage-ready.ts';
-import { membersUpToDate } from './conditions/up-to-date.ts';
 import { survivesZoneLoss } from './conditions/zone-loss.ts';
-import { type Facts, factsOf } from './facts.ts';
 import { memberStatuses } from './member-status.ts';
 
 const finders: Readonly<Record<ConditionType, Finder>> = {

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import type { Action } from '../decide/types.ts';
+import { prunedKinds } from '../decide/child-objects.ts';
 import type { Cache, KubeErrorCode, KubeObject } from '../kube/types.ts';
 import type { Caches } from '../observe/source.ts';
-import { prunedKinds } from '../resources/child-objects.ts';
+import type { Action } from '../plan/actions.ts';
 import { collectCaches, collectClusters } from './collect-metrics.ts';
 import { createOperatorMetrics } from './metrics.ts';
 

@@ -11,7 +11,6 @@ import { ControlPlane, isServed } from '../../bench/operator/control-plane.ts';
 import { startTestEtcd } from '../../node/etcd/testing/start-test-etcd.ts';
 import { raftUserSpec } from '../../operator/api/user.ts';
 import { startCaches } from '../../operator/cache/caches.ts';
-import { viewOf } from '../../operator/decide/view/cluster-view.ts';
 import {
   type CustomResourceDefinition,
   customResourceDefinitionKind,
@@ -21,12 +20,13 @@ import {
 import { httpUsers } from '../../operator/members/http-users.ts';
 import type { Members } from '../../operator/members/types.ts';
 import { raftClusterKind } from '../../operator/observe/cluster-kind.ts';
+import { clusterOf, decisionOf, observedOf } from '../../operator/observe/testing/healthy.ts';
 import { raftUserKind } from '../../operator/observe/user-kind.ts';
 import { statusOf } from '../../operator/status/status-of.ts';
-import { clusterOf, decisionOf, observedOf } from '../../operator/status/testing/healthy.ts';
 import { createLog } from '../../operator/telemetry/logging.ts';
 import { UserController } from '../../operator/users/controller/user-controller.ts';
 import { decodeSecretData } from '../../operator/users/controller/user-secret.ts';
+import { viewOf } from '../../operator/view/cluster-view.ts';
 import { systemClock } from '../../platform/runtime/clock.ts';
 import { crdFile } from '../../tools/crd.ts';
 import { userCrdFile } from '../../tools/user-crd.ts';

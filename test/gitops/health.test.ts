@@ -16,10 +16,10 @@ import { parse } from 'yaml';
 import { locationDigest } from '../../operator/api/backup.ts';
 import type { RaftCluster, RaftClusterStatus } from '../../operator/api/types.ts';
 import { decide } from '../../operator/decide/decide.ts';
-import { viewOf } from '../../operator/decide/view/cluster-view.ts';
+import { configurationOf, observedOf, settledOf, slotOf, startMs } from '../../operator/observe/testing/healthy.ts';
 import type { Observed } from '../../operator/observe/types.ts';
 import { statusOf } from '../../operator/status/status-of.ts';
-import { configurationOf, observedOf, settledOf, slotOf, startMs } from '../../operator/status/testing/healthy.ts';
+import { viewOf } from '../../operator/view/cluster-view.ts';
 
 const SOURCE = fileURLToPath(new URL('health', import.meta.url));
 const EXAMPLE = new URL('../../examples/argocd/health.yaml', import.meta.url);

@@ -6,7 +6,7 @@ import { type Client, createClient, formCluster } from '../../client/index.ts';
 import { tlsFetch } from '../../client/tls.ts';
 import { podHost } from '../../operator/api/names.ts';
 import { issueCa, issueCertificate } from '../../operator/certificates/issue.ts';
-import { digest } from '../../operator/decide/view/digest.ts';
+import { digest } from '../../operator/view/digest.ts';
 import { start } from '../cli/testing/program.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { until } from '../harness/until.ts';

@@ -1,9 +1,7 @@
 /** The situation of a healthy cluster on the class `standard`, led by db-0. Each test changes only what it is about. */
 import type { RaftClusterSpecInput, RaftClusterStatus } from '../../../operator/api/types.ts';
-import { viewOf } from '../../../operator/decide/view/cluster-view.ts';
 import type { PersistentVolume } from '../../../operator/kube/kinds.ts';
 import type { Stored } from '../../../operator/kube/types.ts';
-import type { Observed, Slot, VolumeView } from '../../../operator/observe/types.ts';
 import {
   configurationOf,
   peerOf,
@@ -13,7 +11,9 @@ import {
   slotOf,
   volumeOf,
   votersSet,
-} from '../../../operator/status/testing/healthy.ts';
+} from '../../../operator/observe/testing/healthy.ts';
+import type { Observed, Slot, VolumeView } from '../../../operator/observe/types.ts';
+import { viewOf } from '../../../operator/view/cluster-view.ts';
 import type { ClaimTemplate, Situation } from '../situation.ts';
 
 export const GIB: number = 2 ** 30;

@@ -16,7 +16,6 @@ import { sentence } from '../../api/sentence.ts';
 import { stableMessage } from '../../api/stable-message.ts';
 import type { BackupStatus, RaftCluster, RaftClusterStatus } from '../../api/types.ts';
 import type { BackupCaches } from '../../cache/caches.ts';
-import type { ActionEvent } from '../../decide/types.ts';
 import { isKubeError, isStaleView } from '../../kube/errors.ts';
 import { type Deployment, jobKind, type Pod, podKind } from '../../kube/kinds.ts';
 import type { Cache, EventRecorder, KubeApi, Leadership, ObjectName } from '../../kube/types.ts';
@@ -31,6 +30,7 @@ import {
 import { backupRun, hasEnded, raftBackupKind } from '../../observe/jobs/backup-runs.ts';
 import { Warnings } from '../../observe/pods/warning-events.ts';
 import type { BackupJob, BackupRun, RefusedJob } from '../../observe/types.ts';
+import type { ActionEvent } from '../../plan/actions.ts';
 import { BlockedWork } from '../../reconcile/blocked-work.ts';
 import { backupJob, raftBackup } from '../../resources/backup-job.ts';
 import { childMeta } from '../../resources/child-meta.ts';

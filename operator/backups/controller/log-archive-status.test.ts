@@ -4,8 +4,8 @@ import type { RaftCluster } from '../../api/types.ts';
 import type { Deployment, Pod } from '../../kube/kinds.ts';
 import type { Cache, KubeApi } from '../../kube/types.ts';
 import type { Warned } from '../../observe/pods/warning-events.ts';
+import { clusterOf } from '../../observe/testing/healthy.ts';
 import { createEvent } from '../../observe/testing/warnings.ts';
-import { clusterOf } from '../../status/testing/healthy.ts';
 import { timelineEvent, withArchive } from '../archive-summary.ts';
 import { type LogArchiveStatusParts, logArchiveStatus } from './log-archive-status.ts';
 

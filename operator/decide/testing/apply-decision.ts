@@ -1,7 +1,7 @@
 /** Applies a decision to the model world, atomically and without failures. */
 import type { ApiMember } from '../../../client/api/membership.ts';
-import { type Effect, effectOf } from '../action-effect.ts';
-import type { Decision } from '../types.ts';
+import { type Effect, effectOf } from '../../plan/action-effect.ts';
+import type { Decision } from '../../plan/decision.ts';
 import { consequencesOf, outlookOf } from './consequences.ts';
 import { violationsOf } from './invariants.ts';
 import { CLUSTER } from './observe-world.ts';

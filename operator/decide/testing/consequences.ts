@@ -4,7 +4,7 @@
  */
 import type { ApiMember } from '../../../client/api/membership.ts';
 import { parsePodName } from '../../api/names.ts';
-import type { Action } from '../types.ts';
+import type { Action } from '../../plan/actions.ts';
 import { isRecovering, isServing } from './invariants.ts';
 import { CLUSTER } from './observe-world.ts';
 import { BROKEN, hasQuorum, neverStarts, TOO_MANY_CPUS, templateOf, votersOf, type World } from './world.ts';

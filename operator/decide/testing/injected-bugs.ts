@@ -1,8 +1,8 @@
 /** Injected bugs: variants of `decide` with one defect each. They show that the checks in invariants.ts can fail. */
 import type { Observed, PodView, Slot } from '../../observe/types.ts';
+import type { Action } from '../../plan/actions.ts';
+import { viewOf } from '../../view/cluster-view.ts';
 import { decide } from '../decide.ts';
-import type { Action } from '../types.ts';
-import { viewOf } from '../view/cluster-view.ts';
 import type { Decide } from './model-checker.ts';
 
 export type Bug = {

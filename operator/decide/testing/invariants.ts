@@ -4,7 +4,7 @@
  */
 import type { ApiMember } from '../../../client/api/membership.ts';
 import { podName } from '../../api/names.ts';
-import type { Action } from '../types.ts';
+import type { Action } from '../../plan/actions.ts';
 import { CLUSTER } from './observe-world.ts';
 import {
   clusterIdOf,

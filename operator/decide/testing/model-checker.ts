@@ -1,10 +1,10 @@
 /** Drives the model world: until it converges, by a random walk, or by a bounded exhaustive search. */
 
 import type { RaftClusterSpec } from '../../api/types.ts';
-import type { Decision } from '../types.ts';
-import { type ClusterView, viewOf } from '../view/cluster-view.ts';
-import { failedTemplateOf } from '../view/failed-template.ts';
-import { findStoredRollout } from '../view/rollout-state.ts';
+import type { Decision } from '../../plan/decision.ts';
+import { type ClusterView, viewOf } from '../../view/cluster-view.ts';
+import { failedTemplateOf } from '../../view/failed-template.ts';
+import { findStoredRollout } from '../../view/rollout-state.ts';
 import { applyDecision } from './apply-decision.ts';
 import { failedRevert, needlessRecovery, watchTemplate } from './consequences.ts';
 import { observeWorld } from './observe-world.ts';

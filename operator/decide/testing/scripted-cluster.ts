@@ -4,11 +4,11 @@ import type { ApiStatus } from '../../../client/api/status.ts';
 import { withRestoreApplied } from '../../api/restore.ts';
 import { type RaftClusterSpecInput, raftClusterSpec } from '../../api/spec.ts';
 import type { RaftCluster, RaftClusterStatus } from '../../api/types.ts';
+import { settledOf } from '../../observe/testing/healthy.ts';
 import type { Observed, PodView, Slot, VolumeView } from '../../observe/types.ts';
-import { settledOf } from '../../status/testing/healthy.ts';
-import { effectOf } from '../action-effect.ts';
+import { effectOf } from '../../plan/action-effect.ts';
+import { viewOf } from '../../view/cluster-view.ts';
 import { decide } from '../decide.ts';
-import { viewOf } from '../view/cluster-view.ts';
 import { show, type Transcript } from './transcript.ts';
 
 /** Null removes the part. */

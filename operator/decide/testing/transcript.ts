@@ -6,16 +6,16 @@ import { inspect } from 'node:util';
 import { doneEvent, taskOf } from '../../actions/action-events.ts';
 import type { RaftCluster, RaftClusterStatus } from '../../api/types.ts';
 import type { Observed, Slot } from '../../observe/types.ts';
-import { backupCheckJob } from '../../resources/backup-check-job.ts';
-import { childObjects } from '../../resources/child-objects.ts';
+import type { Decision, DesiredState } from '../../plan/decision.ts';
+import { backupCheckJob } from '../../procedures/restore/objects/backup-check-job.ts';
+import { templateTestJob } from '../../procedures/rollout/objects/template-test-job.ts';
+import { sourceMarkerJob } from '../../procedures/standby/objects/source-marker-job.ts';
 import { hashOf } from '../../resources/hash.ts';
 import { templateHash } from '../../resources/pod-template.ts';
-import { sourceMarkerJob } from '../../resources/source-marker-job.ts';
-import { templateTestJob } from '../../resources/template-test-job.ts';
 import { nothingLive } from '../../resources/testing/specs.ts';
 import { statusOf } from '../../status/status-of.ts';
-import type { Decision, DesiredState } from '../types.ts';
-import type { ClusterView } from '../view/cluster-view.ts';
+import type { ClusterView } from '../../view/cluster-view.ts';
+import { childObjects } from '../child-objects.ts';
 
 /** Scenarios by title. */
 export type Scenarios = Readonly<Record<string, (transcript: Transcript) => void>>;

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Pod } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/types.ts';
-import { backupCheckJob } from '../../resources/backup-check-job.ts';
-import { clusterOf } from '../../status/testing/healthy.ts';
+import { backupCheckJob } from '../../procedures/restore/objects/backup-check-job.ts';
+import { clusterOf } from '../testing/healthy.ts';
 import { viewBackupCheck } from './backup-check.ts';
 
 const cluster = clusterOf({ backup: { destination: { s3: { bucket: 'backups' } } } });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { commandContainer } from '../../api/names.ts';
 import type { KubeApi } from '../../kube/types.ts';
-import { settledOf } from '../../status/testing/healthy.ts';
+import { settledOf } from '../testing/healthy.ts';
 import { readFollowerExit } from './follower-exit.ts';
 
 function podOf(kind: string, states: object) {

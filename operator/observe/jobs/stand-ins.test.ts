@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { imageTestContainer } from '../../api/names.ts';
 import type { Job } from '../../kube/kinds.ts';
 import type { KubeApi, Stored } from '../../kube/types.ts';
-import { clusterOf } from '../../status/testing/healthy.ts';
+import { clusterOf } from '../testing/healthy.ts';
 import { readTemplateTest } from './template-test.ts';
 
 const done = { state: { terminated: { exitCode: 0 } } };

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Job, Node, Pod } from '../../kube/kinds.ts';
 import type { KubeApi, Stored } from '../../kube/types.ts';
-import { clusterOf } from '../../status/testing/healthy.ts';
+import { clusterOf } from '../testing/healthy.ts';
 import { createEvent } from '../testing/warnings.ts';
 import { readTemplateTest } from './template-test.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ApiStatus } from '../../../client/api/status.ts';
-import { clusterId, configurationOf, reportedStatusOf, slotOf } from '../../status/testing/healthy.ts';
+import { clusterId, configurationOf, reportedStatusOf, slotOf } from '../testing/healthy.ts';
 import type { Comparison } from '../types.ts';
 import { comparisonOf } from './hash-check.ts';
 

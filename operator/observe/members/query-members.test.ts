@@ -7,7 +7,7 @@ import { recordingMembers, statusOf } from '../../actions/testing/observed.ts';
 import { issueCa, issueCertificate } from '../../certificates/issue.ts';
 import { MemberConnections } from '../../members/connections.ts';
 import { httpMembers } from '../../members/http-members.ts';
-import { configurationOf, ledSlots } from '../../status/testing/healthy.ts';
+import { configurationOf, ledSlots } from '../testing/healthy.ts';
 import { queryMember, readConfiguration } from './query-members.ts';
 
 const validity = { nowMs: Date.now(), lifetimeMs: 3_600_000 };

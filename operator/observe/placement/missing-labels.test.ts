@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { RaftClusterSpecInput } from '../../api/types.ts';
-import { problemOf } from '../../decide/view/pod-diagnosis.ts';
-import { clusterOf, podOf } from '../../status/testing/healthy.ts';
+import { problemOf } from '../../view/pod-diagnosis.ts';
 import { classifyUnschedulable } from '../pods/pod-causes.ts';
+import { clusterOf, podOf } from '../testing/healthy.ts';
 import { createNode } from '../testing/nodes.ts';
 import { addMissingLabels } from './missing-labels.ts';
 import { ZONE } from './spare-nodes.ts';

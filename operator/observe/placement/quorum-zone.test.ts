@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { configurationOf, memberOf, podOf, slotOf } from '../../status/testing/healthy.ts';
+import { configurationOf, memberOf, podOf, slotOf } from '../testing/healthy.ts';
 import { createNode } from '../testing/nodes.ts';
 import { findQuorumZone } from './quorum-zone.ts';
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { annotations, memberContainer } from '../../api/names.ts';
 import type { RaftClusterSpecInput } from '../../api/types.ts';
-import { clusterOf } from '../../status/testing/healthy.ts';
+import { clusterOf } from '../testing/healthy.ts';
 import { exceedsAllocatable, hasRaisedRequest } from './requests.ts';
 
 test('a request is raised if any container asks for more than in the proven template', () => {

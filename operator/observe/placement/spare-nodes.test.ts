@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { RaftClusterSpecInput } from '../../api/types.ts';
-import { clusterOf, ledSlots, podOf } from '../../status/testing/healthy.ts';
+import { clusterOf, ledSlots, podOf } from '../testing/healthy.ts';
 import { createNode } from '../testing/nodes.ts';
 import { listSpareNodes } from './spare-nodes.ts';
 

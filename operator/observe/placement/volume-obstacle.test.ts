@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { PersistentVolume, StorageClass } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/types.ts';
-import { settledOf } from '../../status/testing/healthy.ts';
+import { settledOf } from '../testing/healthy.ts';
 import { findVolumeObstacle } from './volume-obstacle.ts';
 
 const observed = settledOf({ storage: { storageClassName: 'fast', size: '1Gi' } }, {});

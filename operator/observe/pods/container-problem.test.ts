@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { decide } from '../../decide/decide.ts';
-import { viewOf } from '../../decide/view/cluster-view.ts';
-import { whyUnresponsive } from '../../decide/view/pod-diagnosis.ts';
-import { ledSlots, podOf, settledOf } from '../../status/testing/healthy.ts';
+import { viewOf } from '../../view/cluster-view.ts';
+import { whyUnresponsive } from '../../view/pod-diagnosis.ts';
+import { ledSlots, podOf, settledOf } from '../testing/healthy.ts';
 import { podView } from './pod-view.ts';
 
 const running = { state: { running: {} }, ready: true, started: true };

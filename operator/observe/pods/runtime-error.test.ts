@@ -5,7 +5,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { problemOf } from '../../decide/view/pod-diagnosis.ts';
+import { problemOf } from '../../view/pod-diagnosis.ts';
 import type { PodView } from '../types.ts';
 import { podView } from './pod-view.ts';
 import { findRuntimeError } from './runtime-error.ts';

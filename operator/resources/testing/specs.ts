@@ -2,7 +2,7 @@
 import fc from '../../../test/fast-check.ts';
 import { type RaftClusterSpecInput, raftClusterSpec } from '../../api/spec.ts';
 import type { RaftCluster, RaftClusterSpec, RaftClusterStatus } from '../../api/types.ts';
-import type { DesiredState } from '../../decide/types.ts';
+import type { DesiredState } from '../../plan/decision.ts';
 import type { ResourceContext } from '../types.ts';
 
 export function clusterOf(spec: RaftClusterSpecInput = {}, status: RaftClusterStatus = {}): RaftCluster {

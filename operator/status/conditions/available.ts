@@ -1,19 +1,17 @@
 /** Available: whether a quorum of voters is serving. */
 
 import { listed, verb, wholeSentence } from '../../api/sentence.ts';
-import { quorumOf } from '../../decide/view/cluster-view.ts';
-import { isReadyButUnreachable, presumeVoters } from '../../decide/view/connectivity.ts';
-import { endangeredData } from '../../decide/view/last-copy.ts';
-import { problemsOf } from '../../decide/view/pod-diagnosis.ts';
-import { type Finder, type Finding, no, unknown, yes } from './finding.ts';
-import { restoringInPlace } from './restore.ts';
+import { type Finder, type Finding, no, unknown, yes } from '../../procedures/finding.ts';
+import { hibernating, resuming } from '../../procedures/hibernation/status.ts';
+import { restoringInPlace } from '../../procedures/restore/status.ts';
+import { quorumOf } from '../../view/cluster-view.ts';
+import { isReadyButUnreachable, presumeVoters } from '../../view/connectivity.ts';
+import { problemsOf } from '../../view/pod-diagnosis.ts';
 
-export const available: Finder = (facts) => restoringInPlace(facts) ?? serving(facts);
+export const available: Finder = (facts) => restoringInPlace(facts) ?? hibernating(facts) ?? serving(facts);
 
-const serving: Finder = ({ view, observed, cluster, voters, previous, members }) => {
-  if (cluster.spec.replicas === 0 && endangeredData(view) === null) {
-    return no('Hibernating', 'spec.replicas is 0: the pods are stopped, and the volumes are retained.');
-  }
+const serving: Finder = (facts) => {
+  const { view, observed, voters, previous, members } = facts;
   if (observed.configuration !== null) {
     if (observed.comparison.kind === 'Differs') {
       return yes(
@@ -27,8 +25,8 @@ const serving: Finder = ({ view, observed, cluster, voters, previous, members })
   const presumed = presumeVoters(view);
   const unreachable = presumed.filter(isReadyButUnreachable).map(({ name }) => name);
   if (unreachable.length >= quorumOf(presumed.length)) return noAnswer(unreachable);
-  if (previous.hibernation !== undefined && cluster.spec.replicas > 0)
-    return no('Waking', 'The members are starting on existing volumes, and have no quorum yet.');
+  const starting = resuming(facts);
+  if (starting !== null) return starting;
   if (previous.hasFormed !== true) return no('NotFormed', 'The cluster is not bootstrapped yet.');
   const { names, ready, quorum } = voters;
   if (names.length > 0 && ready.length >= quorum) return noAnswer(ready);

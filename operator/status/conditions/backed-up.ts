@@ -4,7 +4,7 @@ import { currentBackups } from '../../api/backup-scope.ts';
 import { nextTime } from '../../api/schedule.ts';
 import { wholeSentence } from '../../api/sentence.ts';
 import type { RaftClusterStatus } from '../../api/types.ts';
-import { type Finder, type Finding, no, unknown, yes } from './finding.ts';
+import { type Finder, type Finding, no, unknown, yes } from '../../procedures/finding.ts';
 
 export const backedUp: Finder = ({ cluster: { spec }, previous, observed }) => {
   const { backup } = spec;

@@ -1,11 +1,11 @@
 /** Finds changes that the spec requires but that are blocked, each with the reason from Kubernetes or the members. */
 import { refusalWithAdvice } from '../../api/refused-write.ts';
 import { sentence, wholeSentence } from '../../api/sentence.ts';
-import { blockerText } from '../../decide/blocked-actions.ts';
-import { findInvalidSettings, findSuspectSettings, invalidSettingsAdvice } from '../../decide/view/invalid-settings.ts';
 import type { BlockedAction } from '../../observe/types.ts';
-import type { Facts } from '../facts.ts';
-import { type Finding, yes } from './finding.ts';
+import type { Facts } from '../../procedures/facts.ts';
+import { type Finding, yes } from '../../procedures/finding.ts';
+import { findInvalidSettings, findSuspectSettings, invalidSettingsAdvice } from '../../view/invalid-settings.ts';
+import { blockerText } from '../../view/refused-writes.ts';
 
 /**
  * The number of failed attempts after which an error counts as persistent. One or two failures are common, for example

@@ -1,9 +1,17 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { isoTime, viewOf } from '../../decide/view/cluster-view.ts';
+import {
+  configurationOf,
+  decisionOf,
+  ledSlots,
+  podOf,
+  settledOf,
+  startMs,
+  volumeOf,
+} from '../../observe/testing/healthy.ts';
 import type { PodView, VolumeView } from '../../observe/types.ts';
+import { isoTime, viewOf } from '../../view/cluster-view.ts';
 import { statusOf } from '../status-of.ts';
-import { configurationOf, decisionOf, ledSlots, podOf, settledOf, startMs, volumeOf } from '../testing/healthy.ts';
 
 /** The member db-2 is removed, and its new pod is a minute old. */
 function findMessage(change: Partial<PodView>, phase: VolumeView['phase'], replacedMs = startMs - 70_000): string {

@@ -6,7 +6,7 @@
 import { isOfBudget } from '../../api/refused-write.ts';
 import { listed, verb } from '../../api/sentence.ts';
 import type { Slot } from '../../observe/types.ts';
-import { type Finder, no, yes } from './finding.ts';
+import { type Finder, no, yes } from '../../procedures/finding.ts';
 
 export const disruptionBudget: Finder = ({ observed, cluster, decision, voters }) => {
   const { minAvailable } = decision.desired;

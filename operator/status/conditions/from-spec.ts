@@ -1,8 +1,8 @@
 /** Conditions that repeat what the spec says, for users and tools that read only conditions. */
 
 import { wholeSentence } from '../../api/sentence.ts';
-import { findPauseWarning } from '../../decide/view/paused-rollout.ts';
-import { type Finder, no, yes } from './finding.ts';
+import { type Finder, no, yes } from '../../procedures/finding.ts';
+import { findPauseWarning } from '../../procedures/rollout/paused-rollout.ts';
 
 export const paused: Finder = ({ view }) => {
   if (!view.spec.paused) return no('Active', 'Reconciliation is active.');

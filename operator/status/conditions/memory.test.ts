@@ -2,13 +2,13 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { trimPod } from '../../cache/trim-objects.ts';
 import { decide } from '../../decide/decide.ts';
-import { viewOf } from '../../decide/view/cluster-view.ts';
 import type { Pod } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/types.ts';
 import { podView } from '../../observe/pods/pod-view.ts';
+import { ledSlots, peerOf, podOf, reportedStatusOf, settledOf, startMs } from '../../observe/testing/healthy.ts';
 import type { Observed } from '../../observe/types.ts';
+import { viewOf } from '../../view/cluster-view.ts';
 import { statusOf } from '../status-of.ts';
-import { ledSlots, peerOf, podOf, reportedStatusOf, settledOf, startMs } from '../testing/healthy.ts';
 
 const HOUR_MS = 3_600_000;
 

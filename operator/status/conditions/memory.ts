@@ -1,8 +1,8 @@
 /** MemorySufficient: a warning that members were OOMKilled, or that their memory limit makes that likely. */
 import { quantityValue } from '../../api/quantity.ts';
 import { listed, verb } from '../../api/sentence.ts';
-import type { Facts } from '../facts.ts';
-import { type Finder, type Finding, no, yes } from './finding.ts';
+import type { Facts } from '../../procedures/facts.ts';
+import { type Finder, type Finding, no, yes } from '../../procedures/finding.ts';
 
 /**
  * The recommended minimum memory limit. An empty member needs about 195 MiB under load. The CRD still accepts 128Mi,

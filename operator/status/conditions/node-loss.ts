@@ -1,7 +1,7 @@
 /** SurvivesNodeLoss: whether the cluster keeps quorum if any one node fails. */
 
 import { listed } from '../../api/sentence.ts';
-import { type Finder, no, unknown, yes } from './finding.ts';
+import { type Finder, no, unknown, yes } from '../../procedures/finding.ts';
 
 export const survivesNodeLoss: Finder = ({ cluster, observed: { configuration, criticalNode }, voters }) => {
   if (cluster.spec.replicas === 0) return no('Hibernating', 'There are no pods.');

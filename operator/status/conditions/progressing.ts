@@ -1,15 +1,11 @@
-/**
- * Progressing, as in the status of a Deployment. True while the operator makes progress and after it has finished.
- * False when the plan has been unchanged for `progressDeadlineSeconds`.
- */
-import { isLeaving } from '../../api/deletion.ts';
 import { reasonOf } from '../../api/plan-text.ts';
 import { refusalText } from '../../api/refused-write.ts';
 import { wholeSentence } from '../../api/sentence.ts';
 import type { RaftClusterStatus } from '../../api/types.ts';
-import type { Facts } from '../facts.ts';
-import { type Finder, no, unknown, yes } from './finding.ts';
-import { membersUpToDate } from './up-to-date.ts';
+import type { Facts } from '../../procedures/facts.ts';
+import { type Finder, no, unknown, yes } from '../../procedures/finding.ts';
+import { isAsleep } from '../../procedures/hibernation/status.ts';
+import { membersUpToDate } from '../../procedures/rollout/status.ts';
 
 export const progressing: Finder = (facts) => {
   const { observed, cluster, decision, previous } = facts;
@@ -25,12 +21,6 @@ export const progressing: Finder = (facts) => {
   }
   return yes(plan.action === 'Wait' ? 'Waiting' : plan.action, wholeSentence(plan.reason));
 };
-
-/** Whether all pods are stopped because the spec asks for it: a cluster that hibernates overnight is not stuck. */
-function isAsleep({ observed, cluster, previous }: Facts): boolean {
-  if (cluster.spec.replicas > 0 || previous.hibernation === undefined || isLeaving(cluster)) return false;
-  return observed.slots.every(({ pod }) => pod === null);
-}
 
 /**
  * Whether the plan waits only for things outside the operator's control, so that the progress deadline does not apply.

@@ -1,7 +1,7 @@
 /**
  * SoleOperator: whether no other operator watches the RaftCluster. Two would undo each other's work, so one stands by.
  */
-import { type Finder, no, yes } from './finding.ts';
+import { type Finder, no, yes } from '../../procedures/finding.ts';
 
 export const soleOperator: Finder = ({ previous: { operator } }) =>
   operator?.other === undefined

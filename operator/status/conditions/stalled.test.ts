@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Condition } from '../../api/types.ts';
 import { decide } from '../../decide/decide.ts';
-import { viewOf } from '../../decide/view/cluster-view.ts';
+import { settledOf, slotOf, startMs } from '../../observe/testing/healthy.ts';
+import { viewOf } from '../../view/cluster-view.ts';
 import { statusOf } from '../status-of.ts';
-import { settledOf, slotOf, startMs } from '../testing/healthy.ts';
 
 const HOUR_MS = 3_600_000;
 

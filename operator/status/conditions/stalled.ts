@@ -3,17 +3,17 @@
  * waiting for Ready. A transient problem never counts, however severe.
  */
 import { isHeldBack, isLeaving } from '../../api/deletion.ts';
-import { toleratesRestart } from '../../decide/view/connectivity.ts';
-import { PERSISTENT_FAILURES } from '../../decide/view/rollout-state.ts';
-import type { Facts } from '../facts.ts';
-import { clusterIdConsistent } from './cluster-id.ts';
-import { dataConsistent } from './data-consistent.ts';
-import { lastCopy, quorumLost } from './degraded.ts';
-import { becauseOf, type Finder, type Finding, no, yes } from './finding.ts';
+import type { Facts } from '../../procedures/facts.ts';
+import { becauseOf, type Finder, type Finding, no, yes } from '../../procedures/finding.ts';
+import { dataConsistent } from '../../procedures/healing/status.ts';
+import { clusterIdConsistent } from '../../procedures/identity/status.ts';
+import { archiveFailed, backupsExist } from '../../procedures/restore/status.ts';
+import { membersUpToDate, versionReasons } from '../../procedures/rollout/status.ts';
+import { lastCopy, storageReady } from '../../procedures/volumes/status.ts';
+import { toleratesRestart } from '../../view/connectivity.ts';
+import { PERSISTENT_FAILURES } from '../../view/rollout-state.ts';
+import { quorumLost } from './degraded.ts';
 import { progressing } from './progressing.ts';
-import { archiveFailed, backupsExist } from './restore.ts';
-import { storageReady } from './storage-ready.ts';
-import { membersUpToDate, versionReasons } from './up-to-date.ts';
 
 export const stalled: Finder = (facts) => {
   const { cluster, recovery } = facts;

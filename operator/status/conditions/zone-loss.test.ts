@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { viewOf } from '../../decide/view/cluster-view.ts';
+import { decisionOf, observedOf } from '../../observe/testing/healthy.ts';
 import type { Observed } from '../../observe/types.ts';
+import { viewOf } from '../../view/cluster-view.ts';
 import { statusOf } from '../status-of.ts';
-import { decisionOf, observedOf } from '../testing/healthy.ts';
 
 function listConditions(change: Partial<Observed>) {
   const view = viewOf(observedOf(change));

@@ -1,6 +1,6 @@
 /** SurvivesZoneLoss: a warning that one zone holds a quorum. The status has this condition only while it is False. */
 import { listed } from '../../api/sentence.ts';
-import { type Finder, no } from './finding.ts';
+import { type Finder, no } from '../../procedures/finding.ts';
 
 export const survivesZoneLoss: Finder = ({ observed }) => {
   const { name, voters } = observed.quorumZone!;

@@ -7,7 +7,7 @@ import { test } from 'node:test';
 import { decide } from '../../../operator/decide/decide.ts';
 import { bugs } from '../../../operator/decide/testing/injected-bugs.ts';
 import type { Decide } from '../../../operator/decide/testing/model-checker.ts';
-import { viewOf } from '../../../operator/decide/view/cluster-view.ts';
+import { viewOf } from '../../../operator/view/cluster-view.ts';
 import { drawFeatures } from './features.ts';
 import { type Options, SimulationFailure, simulate } from './run.ts';
 

@@ -2,7 +2,7 @@
  * Models members as the operator sees them: data directories on volumes, their grants, and the replicated state.
  * Consensus is one shared value per cluster ID, which a quorum of voters can read and change.
  *
- * This deliberately duplicates operator/decide/action-effect.ts. There an action succeeds atomically. Here its calls
+ * This deliberately duplicates operator/plan/action-effect.ts. There an action succeeds atomically. Here its calls
  * arrive individually, late or twice, and members reject them as real members do.
  */
 

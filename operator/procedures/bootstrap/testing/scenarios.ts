@@ -2,7 +2,7 @@ import { ModeledCluster } from '../../../decide/testing/modeled-cluster.ts';
 import { everyVoter, justCreated, ScriptedCluster } from '../../../decide/testing/scripted-cluster.ts';
 import type { Scenarios } from '../../../decide/testing/transcript.ts';
 import { BROKEN } from '../../../decide/testing/world.ts';
-import { configurationOf, emptySlotOf, ledSlots, votersSet } from '../../../status/testing/healthy.ts';
+import { configurationOf, emptySlotOf, ledSlots, votersSet } from '../../../observe/testing/healthy.ts';
 
 const sets = { Voters: votersSet, Readers: null };
 

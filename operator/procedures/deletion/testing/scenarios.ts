@@ -2,7 +2,7 @@ import { finalizer, foregroundFinalizer, orphanFinalizer } from '../../../api/ty
 import { ModeledCluster } from '../../../decide/testing/modeled-cluster.ts';
 import { ScriptedCluster } from '../../../decide/testing/scripted-cluster.ts';
 import type { Scenarios } from '../../../decide/testing/transcript.ts';
-import { startMs, votersSet } from '../../../status/testing/healthy.ts';
+import { startMs, votersSet } from '../../../observe/testing/healthy.ts';
 
 const deletionTimestamp = new Date(startMs).toISOString();
 

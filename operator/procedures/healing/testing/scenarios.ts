@@ -1,7 +1,7 @@
 import { ModeledCluster } from '../../../decide/testing/modeled-cluster.ts';
 import { ScriptedCluster } from '../../../decide/testing/scripted-cluster.ts';
 import type { Scenarios } from '../../../decide/testing/transcript.ts';
-import { configurationOf, ledSlots, peerOf, podOf, startMs } from '../../../status/testing/healthy.ts';
+import { configurationOf, ledSlots, peerOf, podOf, startMs } from '../../../observe/testing/healthy.ts';
 
 /** The leader has lost contact with db-2. */
 const leader = { reports: { uptime_seconds: 9000, peers: [peerOf(2), { ...peerOf(3), last_contact_ms: 2_000_000 }] } };

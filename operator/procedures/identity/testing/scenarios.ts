@@ -1,7 +1,7 @@
 import { ModeledCluster } from '../../../decide/testing/modeled-cluster.ts';
 import { everyVoter, justCreated, ScriptedCluster } from '../../../decide/testing/scripted-cluster.ts';
 import type { Scenarios } from '../../../decide/testing/transcript.ts';
-import { ledSlots, startMs, votersSet } from '../../../status/testing/healthy.ts';
+import { ledSlots, startMs, votersSet } from '../../../observe/testing/healthy.ts';
 
 export const scenarios: Scenarios = {
   'The status is lost': (t) =>

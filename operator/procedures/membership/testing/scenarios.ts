@@ -1,7 +1,7 @@
 import { ModeledCluster } from '../../../decide/testing/modeled-cluster.ts';
 import { ScriptedCluster } from '../../../decide/testing/scripted-cluster.ts';
 import type { Scenarios } from '../../../decide/testing/transcript.ts';
-import { configurationOf } from '../../../status/testing/healthy.ts';
+import { configurationOf } from '../../../observe/testing/healthy.ts';
 
 export const scenarios: Scenarios = {
   'From one voter to three, and to four': (t) =>

@@ -12,7 +12,7 @@ import {
   ledSlots,
   startMs,
   votersSet,
-} from '../../../status/testing/healthy.ts';
+} from '../../../observe/testing/healthy.ts';
 
 const backup = { destination: { volume: { claimName: 'backups' } } };
 const serving = {

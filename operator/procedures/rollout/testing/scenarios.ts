@@ -2,7 +2,7 @@ import { ModeledCluster } from '../../../decide/testing/modeled-cluster.ts';
 import { everyVoter, ScriptedCluster } from '../../../decide/testing/scripted-cluster.ts';
 import type { Scenarios } from '../../../decide/testing/transcript.ts';
 import { BROKEN, TOO_MANY_CPUS } from '../../../decide/testing/world.ts';
-import { configurationOf, ledSlots, slotOf, startMs, votersSet } from '../../../status/testing/healthy.ts';
+import { configurationOf, ledSlots, slotOf, startMs, votersSet } from '../../../observe/testing/healthy.ts';
 
 const proven = { ...votersSet, proven: { hash: 'now', format: 1 } };
 const templateHashes = { Voters: 'next', Readers: 'next' };

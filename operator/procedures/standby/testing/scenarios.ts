@@ -1,6 +1,6 @@
 import { everyVoter, ScriptedCluster } from '../../../decide/testing/scripted-cluster.ts';
 import type { Scenarios, Transcript } from '../../../decide/testing/transcript.ts';
-import { ledSlots } from '../../../status/testing/healthy.ts';
+import { ledSlots } from '../../../observe/testing/healthy.ts';
 
 const endpoints = ['http://etcd:2379'];
 

@@ -2,7 +2,7 @@ import { actionKey } from '../../../decide/blocked-actions.ts';
 import { ModeledCluster } from '../../../decide/testing/modeled-cluster.ts';
 import { everyVoter, justCreated, ScriptedCluster } from '../../../decide/testing/scripted-cluster.ts';
 import type { Scenarios } from '../../../decide/testing/transcript.ts';
-import { slotOf } from '../../../status/testing/healthy.ts';
+import { slotOf } from '../../../observe/testing/healthy.ts';
 
 export const scenarios: Scenarios = {
   'An expansion that needs a restart': (t) =>

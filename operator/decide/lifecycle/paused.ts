@@ -1,9 +1,0 @@
-/** While `spec.paused` is true, the operator only observes. */
-import { type Rule, skip, wait } from '../rule.ts';
-import { findPauseWarning } from '../view/paused-rollout.ts';
-
-export const paused: Rule = (view) => {
-  if (!view.spec.paused) return skip;
-  const warning = findPauseWarning(view);
-  return wait('spec.paused is true', warning === null ? [] : [warning], { requeueAfterMs: null, mayApply: false });
-};

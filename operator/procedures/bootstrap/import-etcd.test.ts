@@ -1,0 +1,123 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import fc from '../../../test/fast-check.ts';
+import { decide } from '../../decide/decide.ts';
+import { volumeView } from '../../observe/members/volume-view.ts';
+import {
+  clusterOf,
+  configurationOf,
+  ledSlots,
+  memberOf,
+  podOf,
+  reportedStatusOf,
+  settledOf,
+  slotOf,
+  volumeOf,
+  votersSet,
+} from '../../observe/testing/healthy.ts';
+import type { Observed, Slot } from '../../observe/types.ts';
+import { viewOf } from '../../view/cluster-view.ts';
+
+const spec = { bootstrap: { etcd: {} }, storage: { reclaimPolicy: 'Delete' } } as const;
+const snapshot = 'etcd:3:.';
+const unmarked = { incarnation: null, clusterId: null, memberId: null, ownerUid: null };
+const etcdVolume = (ordinal: number) => volumeOf(ordinal, { ...unmarked, isLabelled: false, otherApplication: 'etcd' });
+const stopped = [0, 1, 2].map((ordinal) => slotOf(ordinal, { pod: null, report: null, volume: etcdVolume(ordinal) }));
+
+function emptyReport(ordinal: number): Slot['report'] {
+  const { cluster_id: _, member_id: __, ...status } = reportedStatusOf(ordinal, { state: 'Parked', reason: 'NoData' });
+  return { kind: 'Answered', status };
+}
+
+function beforeImport(change: Partial<Observed>) {
+  const sets = { Voters: { ...votersSet, snapshot }, Readers: null };
+  return decide(
+    viewOf(settledOf(spec, { hasFormed: false, clusterID: undefined }, { configuration: null, sets, ...change })),
+  );
+}
+
+test('pods start only when etcd is gone and a majority of its volumes exists', () => {
+  const startedPods = (change: Partial<Observed>): number => {
+    const { desired } = beforeImport({ sets: { Voters: null, Readers: null }, slots: stopped, ...change });
+    return desired.mayApply ? desired.setReplicas.Voters : 0;
+  };
+  assert.equal(startedPods({}), 3);
+  assert.equal(startedPods({ slots: stopped.slice(1) }), 3);
+  assert.equal(startedPods({ slots: stopped.slice(2) }), 0);
+  assert.equal(startedPods({ importBlockers: ['Pod db-0 still exists'] }), 0);
+  assert.equal(
+    startedPods({ slots: stopped.with(0, { ...stopped[0]!, volume: { ...etcdVolume(0), isTerminating: true } }) }),
+    0,
+  );
+});
+
+test('members that find no data are never bootstrapped, and their volumes are not marked', async () => {
+  const slot = (ordinal: number) =>
+    fc
+      .constantFrom(
+        etcdVolume(ordinal),
+        volumeOf(ordinal, unmarked),
+        volumeOf(ordinal, { clusterId: null, memberId: null }),
+      )
+      .map((volume) => slotOf(ordinal, { pod: podOf(ordinal, { snapshot }), volume, report: emptyReport(ordinal) }));
+  await fc.assert(
+    fc.property(fc.tuple(slot(0), slot(1), slot(2)), (slots) => {
+      const { action, plan } = beforeImport({ slots });
+      assert.equal(action, null);
+      assert.match(plan.blockers[0]!, /db-0 found no etcd data/);
+    }),
+  );
+});
+
+test('a corrected data directory replaces the pods', () => {
+  const slots = stopped.map((slot) => ({ ...slot, pod: podOf(slot.ordinal, { snapshot: 'etcd:3:wrong' }) }));
+  assert.equal(beforeImport({ slots }).action?.kind, 'DeletePod');
+});
+
+test('an imported claim without any labels does not become deletable', () => {
+  const metadata = { name: 'data-db-0', uid: 'u', resourceVersion: '1' };
+  const volume = volumeView(
+    { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata },
+    clusterOf(spec),
+    'NotKnown',
+    {
+      kind: 'OnNetwork',
+    },
+  );
+  const { action } = decide(viewOf(settledOf(spec, {}, { slots: ledSlots([0, { volume }]) })));
+  assert.partialDeepStrictEqual(action, { kind: 'MarkVolume', isBorrowed: true });
+});
+
+test('a member that missed the import is replaced only if its volume has no data', () => {
+  const configuration = {
+    ...configurationOf(3),
+    members: [memberOf(0), memberOf(1), memberOf(2, { incarnation: '' })],
+  };
+  const decideWith = (change: Partial<Slot>) =>
+    decide(viewOf(settledOf(spec, {}, { configuration, slots: ledSlots([2, { volume: etcdVolume(2), ...change }]) })));
+  const failing = decideWith({
+    report: null,
+    pod: podOf(2, { isReady: false, exitMessage: 'EACCES', lacksFileAccess: true }),
+  });
+  assert.equal(failing.action, null);
+  assert.match(failing.plan.reason, /db-2 exited \(check spec.podSecurityContext\)/);
+  assert.partialDeepStrictEqual(decideWith({ report: emptyReport(2) }).action, {
+    status: { replacing: { name: 'db-2' } },
+  });
+});
+
+test('a replacement does not remove another member that missed the import', () => {
+  const members = [0, 1, 2, 3, 4].map((ordinal) => memberOf(ordinal, ordinal < 3 ? {} : { incarnation: '' }));
+  const replacing = { name: 'db-4', memberID: '5', incarnation: '', since: '2026-01-02T03:04:00Z' };
+  const { action } = decide(
+    viewOf(settledOf(spec, { replacing }, { configuration: { ...configurationOf(5), members } })),
+  );
+  assert.partialDeepStrictEqual(action, { kind: 'RemoveMember', memberId: 5 });
+});
+
+test('retained volumes do not start under another peer Service', () => {
+  const slots = stopped.map((slot) => ({ ...slot, volume: volumeOf(slot.ordinal, { home: 'apps/db/old' }) }));
+  const { plan, desired } = beforeImport({ slots });
+  assert.match(plan.blockers[0]!, /peerServiceName old/);
+  assert.equal(desired.mayApply, false);
+});

@@ -1,0 +1,107 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { observedCluster } from '../../actions/testing/observed.ts';
+import { finalizer } from '../../api/types.ts';
+import { decide } from '../../decide/decide.ts';
+import { configurationOf, podOf, slotOf, volumeOf, votersSet } from '../../observe/testing/healthy.ts';
+import type { Observed } from '../../observe/types.ts';
+import { viewOf } from '../../view/cluster-view.ts';
+import { isLost } from '../../view/lost-members.ts';
+
+function deleted(change: Partial<Observed>): Observed {
+  const observed = observedCluster(change);
+  const { cluster } = observed;
+  const metadata = { ...cluster.metadata, deletionTimestamp: '2026-01-02T00:00:00Z' };
+  const target = { replicas: 3, readReplicas: 0, generation: 1 };
+  return { ...observed, cluster: { ...cluster, metadata, status: { ...cluster.status, image: 'quorate:1', target } } };
+}
+
+test('in a terminating namespace the finalizer is removed and nothing is created', () => {
+  const { action, desired } = decide(viewOf(deleted({ isNamespaceTerminating: true })));
+  assert.equal(action?.kind, 'RemoveFinalizer');
+  assert.equal(desired.mayApply, false);
+});
+
+test('in a terminating namespace the members are told not to wait for each other', () => {
+  const going = observedCluster({ isNamespaceTerminating: true });
+  const slots = going.slots.map((slot) => ({ ...slot, pod: { ...podOf(slot.ordinal), deletionDueMs: 60_000 } }));
+  const { action, desired } = decide(viewOf({ ...going, slots }));
+  assert.deepEqual(action, { kind: 'LetStop', slots: ['db-0', 'db-1', 'db-2'] });
+  assert.equal(desired.mayApply, false);
+  const silent = slots.map((slot) => ({ ...slot, report: null }));
+  assert.equal(decide(viewOf({ ...going, slots: silent })).action, null);
+  assert.equal(decide(viewOf(going)).action, null);
+});
+
+test('a RaftCluster that retains its volumes is finalized immediately, even without quorum', () => {
+  const { action, desired } = decide(viewOf(deleted({ configuration: null, configurationError: 'no member answers' })));
+  assert.equal(action?.kind, 'RemoveFinalizer');
+  assert.equal(desired.mayApply, false, 'a child object that is refused would hold it up for ever');
+});
+
+function heldBack(change: Partial<Observed>, finalizers: readonly string[] = [finalizer]): Observed {
+  const { cluster, ...observed } = deleted(change);
+  const spec = { ...cluster.spec, deletionProtection: true };
+  return { ...observed, cluster: { ...cluster, metadata: { ...cluster.metadata, finalizers }, spec } };
+}
+
+test('a deleted RaftCluster with deletion protection is still managed', () => {
+  const { action, desired } = decide(viewOf(heldBack({})));
+  assert.equal(action, null);
+  assert.equal(desired.mayApply, true);
+});
+
+test('a lost member of a protected RaftCluster is still timed for replacement', () => {
+  const lost = (observed: Observed): boolean => {
+    const view = viewOf({ ...observed, slots: observed.slots.map((slot) => ({ ...slot, pod: null, report: null })) });
+    return isLost(view, view.instances[0]!);
+  };
+  assert.equal(lost(heldBack({ configuration: configurationOf(3) })), true);
+  assert.equal(lost(deleted({ configuration: configurationOf(3) })), false);
+});
+
+test('orphaned pods keep their volumes, regardless of the reclaim policy', () => {
+  const { cluster, ...observed } = deleted({ slots: [slotOf(0)] });
+  const storage = { ...cluster.spec.storage, reclaimPolicy: 'Delete' as const };
+  const spec = { ...cluster.spec, storage };
+  const actionWith = (change: Partial<Observed>) =>
+    decide(viewOf({ ...observed, cluster: { ...cluster, spec }, ...change })).action;
+  assert.equal(actionWith({})?.kind, 'DisposeVolume');
+  const sets = { Voters: { ...votersSet, ownerUid: null }, Readers: null };
+  const metadata = { ...cluster.metadata, finalizers: [finalizer, 'orphan'] };
+  for (const change of [{ sets }, { cluster: { ...cluster, metadata, spec } }]) {
+    const action = actionWith(change);
+    assert.ok(action?.kind === 'RemoveFinalizer' && action.podsStay);
+  }
+});
+
+test('a foreground deletion of a protected RaftCluster stops deleting its pods', () => {
+  const { action } = decide(viewOf(heldBack({}, [finalizer, 'foregroundDeletion'])));
+  assert.equal(action?.kind, 'StopCascade');
+});
+
+test('remaining volumes are protected from Argo CD before the StatefulSet is deleted, under any policy', () => {
+  const volumes = [
+    volumeOf(0, { hasArgoCdProtection: false }),
+    volumeOf(1),
+    volumeOf(2, { hasArgoCdProtection: false, isReleased: true }),
+  ];
+  const observed = deleted({});
+  const slots = observed.slots.map((slot, ordinal) => ({ ...slot, volume: volumes[ordinal]! }));
+  const { action } = decide(viewOf({ ...observed, slots }));
+  assert.ok(action?.kind === 'RemoveFinalizer');
+  assert.deepEqual(
+    action.toProtect.map(({ name }) => name),
+    ['data-db-0', 'data-db-2'],
+  );
+  const { cluster } = observed;
+  const storage = { ...cluster.spec.storage, reclaimPolicy: 'Delete' as const };
+  const released = decide(
+    viewOf({
+      ...observed,
+      cluster: { ...cluster, spec: { ...cluster.spec, storage } },
+      slots: slots.map((slot) => (slot.ordinal === 2 ? slot : { ...slot, volume: null })),
+    }),
+  );
+  assert.ok(released.action?.kind === 'RemoveFinalizer' && released.action.toProtect.length === 1);
+});

@@ -1,0 +1,118 @@
+/** Tests members whose data differs. decide.test.ts checks the invariants in that state. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { RaftClusterStatus } from '../../api/types.ts';
+import { decide } from '../../decide/decide.ts';
+import {
+  configurationOf,
+  ledSlots,
+  podOf,
+  reportedStatusOf,
+  settledOf,
+  volumeOf,
+} from '../../observe/testing/healthy.ts';
+import type { Comparison, Observed, Slot } from '../../observe/types.ts';
+import { viewOf } from '../../view/cluster-view.ts';
+
+const differs = (members: readonly string[], isDecided = true): Comparison => ({ kind: 'Differs', members, isDecided });
+const noted = (...members: string[]): RaftClusterStatus => ({ dataMismatch: { members, isDecided: true, since: 's' } });
+
+const observed = (status: RaftClusterStatus, change: Partial<Observed>): Observed => settledOf({}, status, change);
+
+test('a data mismatch and its resolution are recorded, each with an event', () => {
+  const found = decide(viewOf(observed({}, { comparison: differs(['db-1']) }))).action;
+  assert.ok(found?.kind === 'Record');
+  assert.deepEqual(found.event, {
+    type: 'Warning',
+    reason: 'DataDiffers',
+    message: "The data of db-1 differs from the majority's: writes are rejected until this is fixed",
+  });
+  assert.partialDeepStrictEqual(found.status.dataMismatch, { members: ['db-1'], isDecided: true });
+  const over = decide(viewOf(observed(noted('db-1'), {}))).action;
+  assert.ok(over?.kind === 'Record' && over.event?.reason === 'DataConsistent');
+  assert.equal(over.status.dataMismatch, undefined);
+  assert.ok('dataMismatch' in over.status);
+});
+
+test('a divergent follower is left alone, and the plan tells the user what to do', () => {
+  const { action, plan } = decide(viewOf(observed(noted('db-1'), { comparison: differs(['db-1']) })));
+  assert.equal(action, null);
+  assert.deepEqual(plan.blockers, [
+    "the data of db-1 differs from the majority's: to replace a member, delete its PersistentVolumeClaim and its pod (runbook QuorateCorrupt)",
+  ]);
+});
+
+test('a divergent leader transfers leadership, because other members would copy its data', () => {
+  const { action } = decide(viewOf(observed(noted('db-0'), { comparison: differs(['db-0']) })));
+  assert.ok(action?.kind === 'TransferLeader' && action.toName !== 'db-0');
+});
+
+test('no healthy member restarts during a data mismatch', () => {
+  const outdated = ledSlots(
+    ...[0, 1, 2].map((n): [number, Partial<Slot>] => [n, { pod: podOf(n, { templateHash: 'old' }) }]),
+  );
+  const { action, plan } = decide(viewOf(observed(noted('db-1'), { comparison: differs(['db-1']), slots: outdated })));
+  assert.equal(action, null);
+  assert.ok(plan.blockers.includes("the rollout is waiting until the data of db-1 matches the majority's"));
+});
+
+test('a lost member is not replaced if the consistent members would lack quorum', () => {
+  const parked = reportedStatusOf(2, { state: 'Parked', reason: 'Damaged', leader: 0 });
+  const lost: Partial<Slot> = { report: { kind: 'Answered', status: parked } };
+  const { action, plan } = decide(
+    viewOf(observed(noted('db-1'), { comparison: differs(['db-1']), slots: ledSlots([2, lost]) })),
+  );
+  assert.equal(action, null);
+  assert.match(plan.blockers.join(), /db-2 is not replaced: without db-2, only 1 of the remaining 2 voters/);
+});
+
+test('a divergent member is replaced after the user deletes its volume', () => {
+  const empty = reportedStatusOf(1, { state: 'Parked', reason: 'NoData', incarnation: 'new', leader: 0 });
+  const { cluster_id: _, member_id: __, ...status } = empty;
+  const emptied: Partial<Slot> = {
+    volume: volumeOf(1, { incarnation: 'new', clusterId: null, memberId: null }),
+    report: { kind: 'Answered', status },
+  };
+  const { action } = decide(
+    viewOf(observed(noted('db-1'), { comparison: differs(['db-1']), slots: ledSlots([1, emptied]) })),
+  );
+  assert.ok(action?.kind === 'Record');
+  assert.equal(action.status.replacing?.memberID, '2');
+});
+
+test('no member joins, leaves or restarts while no majority agrees', () => {
+  const status = { dataMismatch: { members: [], isDecided: false, since: 's' } };
+  const configuration = configurationOf(2);
+  const { action, plan } = decide(viewOf(observed(status, { comparison: differs([], false), configuration })));
+  assert.equal(action, null);
+  assert.equal(plan.reason, "the members' data differs, and no majority agrees");
+});
+
+test('recovery uses a divergent survivor only if the user names it', () => {
+  const unavailable: Partial<Slot> = { pod: null, report: null, volume: null };
+  const left = ledSlots([1, unavailable], [2, unavailable]).map((slot): Slot => {
+    if (slot.report?.kind !== 'Answered') return slot;
+    return { ...slot, report: { kind: 'Answered', status: { ...slot.report.status, leader: 0, role: 'Follower' } } };
+  });
+  const offered = { nonce: 'n', survivors: ['db-0'], lost: ['db-1', 'db-2'], step: 'Offered' as const, since: 's' };
+  const members = [0, 1, 2].map((n) => ({
+    name: `db-${n}`,
+    role: 'Follower' as const,
+    ready: false,
+    incarnation: `i${n}`,
+    lostSince: '2026-01-01T00:00:00.000Z',
+  }));
+  const consenting = (survivor?: string): ReturnType<typeof decide> => {
+    const view = observed(
+      { ...noted('db-0'), hasFormed: true, quorumRecovery: offered, members },
+      { comparison: differs(['db-0']), slots: left, configuration: null, configurationError: 'no quorum' },
+    );
+    const consent = { ...view.cluster.spec.quorumRecovery, acknowledge: 'n', ...(survivor && { survivor }) };
+    return decide(
+      viewOf({ ...view, cluster: { ...view.cluster, spec: { ...view.cluster.spec, quorumRecovery: consent } } }),
+    );
+  };
+  assert.match(consenting().plan.blockers.join(), /data of db-0 differs from the former majority's: set spec/);
+  const { action } = consenting('db-0');
+  assert.ok(action?.kind === 'Record' && action.status.quorumRecovery?.survivor === 'db-0');
+});

@@ -1,0 +1,140 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { RaftClusterSpecInput } from '../../api/types.ts';
+import { decide } from '../../decide/decide.ts';
+import { classifyUnschedulable } from '../../observe/pods/pod-causes.ts';
+import {
+  ledSlots,
+  podOf,
+  reportedStatusOf,
+  settledOf,
+  startMs,
+  volumeOf,
+  votersSet,
+} from '../../observe/testing/healthy.ts';
+import type { PodView, SetView, Slot } from '../../observe/types.ts';
+import { isoTime, viewOf } from '../../view/cluster-view.ts';
+import { computeRevision } from '../../view/rollout-state.ts';
+import { skip } from '../rule.ts';
+import { stuckPods } from './stuck-pods.ts';
+
+const unscheduled: Partial<PodView> = {
+  isReady: false,
+  phase: 'Pending',
+  node: null,
+  unschedulable: classifyUnschedulable('persistentvolumeclaim "data-db-2" not found'),
+};
+const actionFor = (pod: Partial<PodView>, volume = null as ReturnType<typeof volumeOf> | null) =>
+  decide(
+    viewOf(
+      settledOf({}, {}, { slots: ledSlots([2, { pod: podOf(2, { ...unscheduled, ...pod }), volume, report: null }]) }),
+    ),
+  ).action;
+
+test('an unscheduled pod that lost its claim is recreated with a new claim', () => {
+  const action = actionFor({ createdMs: startMs - 10_000 });
+  assert.ok(action?.kind === 'DeletePod' && action.pod.name === 'db-2');
+});
+
+test('a pod that is new, has its claim or is running is left alone', () => {
+  assert.equal(actionFor({ createdMs: startMs - 1000 }), null);
+  assert.equal(actionFor({ createdMs: startMs - 10_000 }, volumeOf(2)), null);
+  const { node } = podOf(2);
+  assert.equal(actionFor({ createdMs: startMs - 10_000, node }), null);
+});
+
+test('the initial spread keeps no pod off the node of its disk', () => {
+  const unschedulable = classifyUnschedulable("1 node(s) didn't match pod topology spread constraints");
+  const decideWith = (nodes: readonly (string | null)[], spec: RaftClusterSpecInput = {}, ageMs = 60_000) => {
+    const slots = ledSlots().map((slot, ordinal): Slot => {
+      const node = nodes[ordinal]!;
+      const disk =
+        node === null ? ({ kind: 'NotKnown' } as const) : ({ kind: 'InNode', node, isNodeGone: false } as const);
+      const pod = podOf(ordinal, ordinal === 2 ? { ...unscheduled, unschedulable, createdMs: startMs - ageMs } : {});
+      return { ...slot, pod, report: null, volume: volumeOf(ordinal, { clusterId: null, memberId: null, disk }) };
+    });
+    const sets = { Voters: votersSet, Readers: null };
+    const view = viewOf(
+      settledOf(spec, { hasFormed: false, clusterID: undefined }, { slots, sets, configuration: null }),
+    );
+    const { action, desired } = decide(view);
+    return [desired.placesInitialVoters, action?.kind === 'DeletePod' && action.pod.name];
+  };
+  assert.deepEqual(decideWith(['a', 'b', 'a']), [false, 'db-2']);
+  assert.deepEqual(decideWith(['a', 'b', 'a'], {}, 1000), [false, false]);
+  assert.deepEqual(decideWith(['a', 'b', null]), [true, false], 'the pod waits for a node of its own');
+  const ownSpread = { scheduling: { topologySpreadConstraints: [{ whenUnsatisfiable: 'DoNotSchedule' }] } };
+  assert.deepEqual(decideWith(['a', 'b', 'a'], ownSpread), [false, false]);
+});
+
+type Situation = {
+  readonly pod?: Partial<PodView>;
+  readonly slot?: Partial<Slot>;
+  readonly set?: Partial<SetView>;
+  readonly spec?: RaftClusterSpecInput;
+  /** The hash of the spec's template, if it is not the proven one. */
+  readonly newHash?: string;
+  readonly trial?: { readonly member: string } | { readonly repairing: string[] };
+};
+
+const exitsAtStart: Partial<PodView> = {
+  isReady: false,
+  createdMs: startMs - 300_000,
+  waitingReason: 'CrashLoopBackOff',
+  runtimeFailedMs: startMs - 1000,
+  exitMessage: 'a preloaded module fails',
+};
+
+/** Node.js cannot start in the pod of db-2, which is as old as the healing timer. */
+function viewWithBrokenAgent({ pod, slot, set, spec = {}, newHash = 'now', trial }: Situation) {
+  const observed = {
+    slots: ledSlots([2, { pod: podOf(2, { ...exitsAtStart, ...pod }), report: null, ...slot }]),
+    sets: { Voters: { ...votersSet, proven: { hash: 'now', format: 1000 }, ...set }, Readers: null },
+    templateHashes: { Voters: newHash, Readers: newHash },
+  };
+  const view = viewOf(settledOf(spec, {}, observed));
+  if (trial === undefined) return view;
+  const rollout = { revision: computeRevision(view), trial: { ...trial, since: isoTime(startMs) } };
+  return viewOf(settledOf(spec, { rollout }, observed));
+}
+
+test('a pod in which Node.js cannot start is recreated after the healing timer', () => {
+  for (const situation of [{}, { newHash: 'next' }]) {
+    const { action } = decide(viewWithBrokenAgent(situation));
+    assert.ok(action?.kind === 'DeletePod' && action.pod.name === 'db-2');
+  }
+});
+
+const { exitMessage: _, ...startedAgain } = podOf(2, exitsAtStart);
+const { runtimeFailedMs: __, ...otherExit } = podOf(2, exitsAtStart);
+const kept: Readonly<Record<string, Situation>> = {
+  'it is younger than the timer': { pod: { createdMs: startMs - 299_000 } },
+  'its container runs again': { slot: { pod: startedAgain } },
+  'its member responds': { slot: { report: { kind: 'Answered', status: reportedStatusOf(2) } } },
+  'its member is opening its data': { slot: { report: { kind: 'Unreachable', error: '', isOpening: true } } },
+  'it exits for another reason': { slot: { pod: otherExit } },
+  'it is terminating': { pod: { deletionDueMs: startMs + 1000 } },
+  'its node is not ready': { pod: { node: { ...podOf(2).node!, isReady: false } } },
+  'its claim would go with it': { slot: { volume: volumeOf(2, { isTerminating: true }) } },
+  'healing is disabled': { spec: { healing: { mode: 'Disabled' } } },
+  'it has another template': { pod: { templateHash: 'old' } },
+  'its StatefulSet has another template': { newHash: 'next', set: { templateHash: 'next' } },
+  'its StatefulSet is about to get another template': { newHash: 'next', spec: { updateStrategy: { type: 'Manual' } } },
+  'it shares an unproven template with its StatefulSet': {
+    newHash: 'next',
+    pod: { templateHash: 'next' },
+    set: { templateHash: 'next' },
+    spec: { updateStrategy: { type: 'Manual' } },
+  },
+  'a trial is running': { newHash: 'next', trial: { member: 'db-read-0' } },
+  'a repair is running': { newHash: 'next', trial: { repairing: ['db-1'] } },
+  'its files may be being restored': {
+    pod: { foreignInitContainer: 'restore-wait' },
+    slot: { volume: volumeOf(2, { ownerUid: 'former' }) },
+  },
+};
+
+for (const [name, situation] of Object.entries(kept))
+  test(`a pod with a startup error of Node.js stays if ${name}`, () => {
+    assert.deepEqual(stuckPods(viewWithBrokenAgent(situation)), skip);
+  });

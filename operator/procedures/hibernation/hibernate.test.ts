@@ -1,0 +1,53 @@
+/** Tests which members resume from hibernation: all that may have data, because the membership is not known yet. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { RaftClusterStatus } from '../../api/types.ts';
+import { decide } from '../../decide/decide.ts';
+import { clusterId, settledOf, slotOf, volumeOf, votersSet } from '../../observe/testing/healthy.ts';
+import type { Observed, VolumeView } from '../../observe/types.ts';
+import { viewOf } from '../../view/cluster-view.ts';
+import { hibernate } from './hibernate.ts';
+
+const unknown = { configuration: null, configurationError: 'nobody answers' };
+const asleep = (ordinal: number, change: Partial<VolumeView> = {}) =>
+  slotOf(ordinal, { pod: null, report: null, volume: volumeOf(ordinal, change) });
+
+test('members also resume for volumes that the user restores during the resume', () => {
+  const status = { hibernation: { replicas: 1, readReplicas: 0 } };
+  const slots = [slotOf(0, { report: null }), asleep(1), asleep(2)];
+  const sizeAfter = (replicas: number): number => {
+    const sets = { Voters: { ...votersSet, replicas }, Readers: null };
+    const { action } = decide(viewOf(settledOf({}, status, { ...unknown, slots, sets })));
+    return action?.kind === 'ScaleSet' ? action.replicas : replicas;
+  };
+  assert.deepEqual([sizeAfter(1), sizeAfter(3)], [3, 3]);
+});
+
+test('an initial member resumes even if its volume was never marked with the cluster ID', () => {
+  const unmarked = { clusterId: null, memberId: null };
+  const slots = [asleep(0), asleep(1, unmarked), asleep(2, { ...unmarked, incarnation: null })];
+  const status = { hasFormed: false, clusterID: undefined };
+  const sets = { Voters: null, Readers: null };
+  const { action } = decide(viewOf(settledOf({}, status, { ...unknown, slots, sets })));
+  assert.deepEqual(action?.kind === 'Record' && action.status.hibernation, { replicas: 3, readReplicas: 0 });
+});
+
+test('a bootstrapped cluster has resumed only once it has a quorum', () => {
+  const hibernation = { replicas: 3, readReplicas: 0 };
+  const kindOf = (status: RaftClusterStatus, change: Partial<Observed>) =>
+    hibernate(viewOf(settledOf({}, { hibernation, ...status }, change))).kind;
+  assert.equal(kindOf({}, unknown), 'Note');
+  assert.equal(kindOf({}, {}), 'Action');
+  const founding = { cluster_id: clusterId, founders: [] };
+  assert.equal(kindOf({ hasFormed: false, founding }, unknown), 'Action', 'the bootstrap must continue first');
+});
+
+test('a hibernated cluster reports no blocker, and is not polled', () => {
+  const status = { hibernation: { replicas: 3, readReplicas: 0 } };
+  const sets = { Voters: { ...votersSet, replicas: 0 }, Readers: null };
+  const slots = [asleep(0), asleep(1), asleep(2)];
+  const { action, plan, requeueAfterMs } = decide(
+    viewOf(settledOf({ replicas: 0 }, status, { ...unknown, slots, sets })),
+  );
+  assert.deepEqual([action, plan.blockers, requeueAfterMs], [null, [], null]);
+});

@@ -1,0 +1,60 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { decide } from '../../decide/decide.ts';
+import {
+  configurationOf,
+  ledSlots,
+  memberOf,
+  reportedStatusOf,
+  settledOf,
+  slotOf,
+  volumeOf,
+} from '../../observe/testing/healthy.ts';
+import type { Observed, Slot, VolumeView } from '../../observe/types.ts';
+import { statusOf } from '../../status/status-of.ts';
+import { viewOf } from '../../view/cluster-view.ts';
+
+const unformed = { hasFormed: false, clusterID: undefined };
+const silent = { configuration: null, configurationError: 'no member has a leader' };
+
+/** A RaftCluster that finds only this number of volumes. */
+function finding(count: number, volume: Partial<VolumeView>): Observed {
+  const slots = Array.from({ length: count }, (_, ordinal) =>
+    slotOf(ordinal, { pod: null, report: null, volume: volumeOf(ordinal, { ownerUid: 'former', ...volume }) }),
+  );
+  return settledOf({}, unformed, { slots, ...silent });
+}
+
+test('volumes from another namespace or name are rejected with advice before pods start on them', () => {
+  const observed = finding(3, { home: 'shop/db' });
+  const decision = decide(viewOf(observed));
+  assert.deepEqual([decision.action, decision.desired.mayApply], [null, false]);
+  assert.match(decision.plan.blockers.join(), /they belong to RaftCluster shop\/db .* apply the RaftCluster there/);
+  const { conditions = [] } = statusOf(viewOf(observed), decision, observed.cluster.status);
+  assert.equal(conditions.find(({ type }) => type === 'Stalled')?.reason, 'MembersMoved');
+});
+
+test('volumes are adopted in their original location, and a single member is adopted anywhere', () => {
+  for (const observed of [finding(3, {}), finding(3, { home: null }), finding(1, { home: 'shop/db' })]) {
+    const { action } = decide(viewOf(observed));
+    assert.ok(action?.kind === 'Record' && action.status.hasFormed === true);
+  }
+});
+
+test('the origin of volumes marked by an earlier release comes from their members', () => {
+  const members = configurationOf(3).members.map((member) => ({
+    ...member,
+    peer_address: memberOf(member.id - 1).peer_address.replace('.apps.', '.shop.'),
+  }));
+  const listing = (listed: typeof members) =>
+    ledSlots(
+      ...[0, 1, 2].map((ordinal) => {
+        const status = reportedStatusOf(ordinal, { members: listed, leader: 0, role: 'Follower' });
+        return [ordinal, { report: { kind: 'Answered', status } }] as [number, Partial<Slot>];
+      }),
+    );
+  const reasonOf = (slots: ReturnType<typeof ledSlots>) =>
+    decide(viewOf(settledOf({}, {}, { slots, ...silent }))).plan.reason;
+  assert.equal(reasonOf(listing(members)), 'the members cannot reach each other under this name and namespace');
+  assert.match(reasonOf(listing(configurationOf(3).members)), /^a linearizable read failed/);
+});

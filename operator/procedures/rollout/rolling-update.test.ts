@@ -1,0 +1,190 @@
+/** Tests the order and pacing of pod restarts. decide.test.ts checks that they never break quorum. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { RaftClusterSpecInput } from '../../api/types.ts';
+import { decide } from '../../decide/decide.ts';
+import {
+  configurationOf,
+  ledSlots,
+  peerOf,
+  podOf,
+  reportedStatusOf,
+  settledOf,
+  slotOf,
+  startMs,
+  volumeOf,
+  votersSet,
+} from '../../observe/testing/healthy.ts';
+import { warnRefused } from '../../observe/testing/warnings.ts';
+import type { Observed, PodView, Slot } from '../../observe/types.ts';
+import type { Decision } from '../../plan/decision.ts';
+import { viewOf } from '../../view/cluster-view.ts';
+
+const before: Partial<PodView> = { templateHash: 'before', readyChangedMs: 0 };
+const done: Partial<PodView> = { readyChangedMs: 0 };
+
+function rolling(pods: readonly Partial<PodView>[], spec: RaftClusterSpecInput = {}, change: Partial<Observed> = {}) {
+  const slots = ledSlots(...pods.map((pod, n): [number, { pod: PodView }] => [n, { pod: podOf(n, pod) }]));
+  return decide(viewOf(settledOf(spec, {}, { slots, ...change })));
+}
+
+test('followers are evicted from the highest ordinal down, and the leader last after a transfer', () => {
+  const first = rolling([before, before, before]).action;
+  assert.ok(first?.kind === 'EvictPod' && first.pod.name === 'db-2');
+  const second = rolling([before, before, done]).action;
+  assert.ok(second?.kind === 'EvictPod' && second.pod.name === 'db-1');
+  const third = rolling([before, done, done]).action;
+  assert.ok(third?.kind === 'TransferLeader' && third.toName !== 'db-0');
+});
+
+test('a rollout keeps the leadership in its region', () => {
+  for (const nearId of [2, 3]) {
+    const peers = [2, 3].map((id) => ({ ...peerOf(id), round_trip_ms: id === nearId ? 2 : 80 }));
+    const report = { kind: 'Answered', status: reportedStatusOf(0, { peers, last_index: 9 }) } as const;
+    const slots = ledSlots(
+      [0, { pod: podOf(0, before), report }],
+      [1, { pod: podOf(1, done) }],
+      [2, { pod: podOf(2, done) }],
+    );
+    const { action } = rolling([], {}, { slots });
+    assert.equal(action?.kind === 'TransferLeader' && action.to, nearId);
+  }
+});
+
+test('the next restart waits until the previous pod has been ready long enough', () => {
+  const young: Partial<PodView> = { readyChangedMs: startMs - 2000 };
+  const { action, plan, requeueAfterMs } = rolling([before, before, young]);
+  assert.equal(action, null);
+  assert.deepEqual(plan.blockers, ['the rollout is waiting until db-2 has been ready for 5 s']);
+  assert.equal(requeueAfterMs, 3000);
+  assert.equal(rolling([before, before, young], { updateStrategy: { minReadySeconds: 1 } }).action?.kind, 'EvictPod');
+});
+
+const spentBudget = { pdb: { minAvailable: 2, disruptionsAllowed: 0 } };
+
+function stepOf({ action }: Decision): string {
+  return action !== null && 'pod' in action ? `${action.kind} ${action.pod.name}` : (action?.kind ?? 'none');
+}
+
+test('a corrected spec restarts the pods whose sidecars crash, although they never become ready', () => {
+  const crashing = {
+    ...before,
+    isReady: false,
+    containerProblem: { cause: 'Failing', message: 'container proxy fails' } as const,
+  };
+  const step = (...pods: Partial<PodView>[]) => stepOf(rolling(pods, {}, spentBudget));
+  assert.equal(step(done, crashing, done), 'DeletePod db-1');
+  assert.equal(step(crashing, crashing, crashing), 'DeletePod db-2');
+  assert.equal(step(crashing, crashing, { ...crashing, deletionDueMs: startMs }), 'none');
+  assert.equal(step(crashing, crashing, { readyChangedMs: startMs }), 'none');
+  assert.equal(step(crashing, crashing, done), 'DeletePod db-1');
+  assert.equal(step(crashing, before, before), 'TransferLeader');
+});
+
+test('a revert restarts a member that runs but cannot reach the others, also during a scale-down', () => {
+  const step = (unreadyMs: number, replicas: number) => {
+    const pod = podOf(1, { ...before, isReady: false, readyChangedMs: startMs - unreadyMs });
+    const leader = reportedStatusOf(0, { peers: [{ ...peerOf(2), last_contact_ms: 600_000 }, peerOf(3)] });
+    const slots = ledSlots(
+      [0, { pod: podOf(0, done), report: { kind: 'Answered', status: leader } }],
+      [1, { pod, report: { kind: 'Answered', status: reportedStatusOf(1, { leader: 0 }) } }],
+      [2, { pod: podOf(2, done) }],
+    );
+    const target = { replicas, readReplicas: 0, generation: 1 };
+    const observed = { slots, configuration: configurationOf(3), ...spentBudget };
+    return stepOf(decide(viewOf(settledOf({ replicas }, { target }, observed))));
+  };
+  assert.equal(step(59_000, 3), 'none', 'the member may still catch up');
+  assert.equal(step(60_000, 3), 'DeletePod db-1');
+  assert.equal(step(60_000, 2), 'DeletePod db-1');
+});
+
+test('a revert restarts the second of two voters, whose new pod has cost the quorum by not reaching the first', () => {
+  const step = (unreadyMs: number, outdatedOrdinal: number) => {
+    const slots = [0, 1].map((ordinal) => {
+      const pod = podOf(ordinal, {
+        ...(ordinal === outdatedOrdinal ? before : done),
+        createdMs: ordinal,
+        isReady: false,
+        readyChangedMs: startMs - unreadyMs,
+      });
+      return slotOf(ordinal, { pod, report: { kind: 'Answered', status: reportedStatusOf(ordinal, { leader: 0 }) } });
+    });
+    const target = { replicas: 2, readReplicas: 0, generation: 1 };
+    const observed = { slots, configuration: null, sets: { Voters: { ...votersSet, replicas: 2 }, Readers: null } };
+    return stepOf(decide(viewOf(settledOf({ replicas: 2 }, { target }, observed))));
+  };
+  assert.equal(step(60_000, 1), 'DeletePod db-1');
+  assert.doesNotMatch(step(59_000, 1), /Pod/, 'the members may still elect a leader');
+  assert.equal(step(60_000, 0), 'DeletePod db-0', 'a corrected spec reaches the older pod too');
+});
+
+test('the disruption budget can block a restart, and the Manual strategy leaves it to the user', () => {
+  const spent = rolling([before, before, before], {}, spentBudget);
+  assert.equal(spent.action, null);
+  assert.deepEqual(spent.plan.blockers, ['the PodDisruptionBudget does not currently allow evicting db-2']);
+  const missing = rolling([before, before, before], {}, { pdb: null });
+  assert.equal(missing.action, null);
+  assert.deepEqual(missing.plan.blockers, ['db-2 is not restarted yet: the PodDisruptionBudget does not exist yet']);
+  const unwanted = rolling([before, before, before], { disruption: { mode: 'Disabled' } }, { pdb: null });
+  assert.equal(unwanted.action?.kind, 'DeletePod');
+  const manual = rolling([before, done, done], { updateStrategy: { type: 'Manual' } });
+  assert.equal(manual.action, null);
+  assert.match(
+    manual.plan.blockers.join(),
+    /^spec\.updateStrategy\.type is Manual, so update db-0 yourself, one pod at a time: .*delete pod db-0, and wait/,
+  );
+});
+
+function manualAdvice(...changes: readonly [number, Partial<Slot>][]): string {
+  const { plan } = rolling([], { updateStrategy: { type: 'Manual' } }, { slots: ledSlots(...changes) });
+  return plan.blockers.find((blocker) => blocker.includes('is Manual')) ?? assert.fail(JSON.stringify(plan));
+}
+
+test('with Manual, an unhealthy member may still vote, so its deletion needs a quorum of the others', () => {
+  const restarting = { pod: podOf(1, { isReady: false }), report: null };
+  const withoutDirectory = reportedStatusOf(2, { data_directory_deleted: true });
+  for (const report of [null, { kind: 'Answered', status: withoutDirectory }] as const) {
+    const advice = manualAdvice([1, restarting], [2, { pod: podOf(2, before), report }]);
+    assert.match(advice, /once the other voters are a healthy quorum, delete pod db-2,/);
+  }
+});
+
+test('with Manual, a pod that is down comes first, because all other steps wait until it is healthy', () => {
+  const deleted = { volume: volumeOf(1, { isTerminating: true }) };
+  const down = (n: number) => ({ pod: podOf(n, { ...before, isReady: false }), report: null });
+  const serving = { pod: podOf(2, before) };
+  assert.match(manualAdvice([1, deleted], [2, serving]), /but first, .*delete pod db-1 /);
+  assert.match(manualAdvice([1, deleted], [2, down(2)]), /delete pod db-2,/);
+  assert.match(manualAdvice([1, down(1)], [2, serving]), /delete pod db-1,/);
+});
+
+test('kubectl rollout restart of the StatefulSet restarts its pods in order, each once', () => {
+  const restartedAt = '2026-01-02T03:00:00Z';
+  const sets = { Voters: { ...votersSet, restartedAt }, Readers: null };
+  const restarted = { ...done, restartedAt };
+  const { action } = rolling([done, done, restarted], {}, { sets });
+  assert.ok(action?.kind === 'EvictPod' && action.pod.name === 'db-1');
+  assert.equal(rolling([restarted, restarted, restarted], {}, { sets }).plan.action, 'Steady');
+  assert.equal(
+    rolling([restarted, restarted, restarted]).plan.action,
+    'Steady',
+    'a StatefulSet made anew has not heard of it',
+  );
+});
+
+test('a rollout does not wait for the pods of new members that follow a rejected claim', () => {
+  const stepWith = (first: Partial<Slot>) => {
+    const missing = { pod: null, volume: null, report: null };
+    const members = ledSlots(...[0, 1, 2].map((n): [number, Partial<Slot>] => [n, { pod: podOf(n, before) }]));
+    const slots = [...members, slotOf(3, { ...missing, ...first }), slotOf(4, missing)];
+    const sets = { Voters: { ...votersSet, replicas: 5 }, Readers: null };
+    const target = { replicas: 5, readReplicas: 0, generation: 1 };
+    return stepOf(
+      decide(viewOf(settledOf({ replicas: 5 }, { target }, { slots, sets, configuration: configurationOf(3) }))),
+    );
+  };
+  assert.equal(stepWith({}), 'none');
+  const warning = warnRefused('persistentvolumeclaims "data-db-3" is forbidden: exceeded quota: storage');
+  assert.equal(stepWith({ warning }), 'EvictPod db-2');
+});

@@ -1,0 +1,142 @@
+/** Tests which decisions wait while the API server refuses an object. */
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { RefusedWrite } from '../api/refused-write.ts';
+import { finalizer } from '../api/types.ts';
+import { decide } from '../decide/decide.ts';
+import {
+  clusterOf,
+  configurationOf,
+  ledSlots,
+  memberOf,
+  peerOf,
+  podOf,
+  reportedStatusOf,
+  settledOf,
+  slotOf,
+  volumeOf,
+  votersSet,
+} from '../observe/testing/healthy.ts';
+import type { PodView, Slot } from '../observe/types.ts';
+import { viewOf } from './cluster-view.ts';
+
+const refusal = (kind: string, task: RefusedWrite['task'] = 'change', name = 'db'): RefusedWrite => ({
+  kind,
+  name,
+  task,
+  errorMessage: 'the quota is used up',
+  advice: 'Raise it.',
+});
+const outdated: Partial<PodView> = { templateHash: 'before', readyChangedMs: 0 };
+
+function withPods(pods: readonly Partial<PodView>[], refused: readonly RefusedWrite[]) {
+  const slots = ledSlots(...pods.map((pod, n): [number, { pod: PodView }] => [n, { pod: podOf(n, pod) }]));
+  return decide(viewOf(settledOf({}, {}, { slots, refused })));
+}
+
+test("an otherwise idle plan waits and reports the object and the API server's message", () => {
+  const settled = { readyChangedMs: 0 };
+  const { action, plan } = withPods([settled, settled, settled], [refusal('PodMonitor', 'create')]);
+  assert.equal(action, null);
+  assert.equal(plan.action, 'Wait');
+  assert.deepEqual(plan.blockers, ['could not create PodMonitor db: the quota is used up']);
+});
+
+test('a rollout proceeds without a PodMonitor, but waits for the disruption budget and its pod labels', () => {
+  const pods = [outdated, outdated, outdated];
+  assert.equal(withPods(pods, [refusal('PodMonitor')]).action?.kind, 'EvictPod');
+  for (const refused of [refusal('PodDisruptionBudget'), refusal('Pod', 'label', 'db-1')]) {
+    const { action, plan } = withPods(pods, [refused]);
+    assert.equal(action, null);
+    assert.match(plan.reason, /^db-2 is not restarted yet: could not (change|label) .*: the quota is used up$/);
+  }
+  assert.equal(withPods(pods, [refusal('PodDisruptionBudget', 'delete')]).action?.kind, 'EvictPod');
+});
+
+test('a refused read replica label blocks a rollout only if the budget counts the pod as a voter', () => {
+  const withReader = (roleLabel: string | null) => {
+    const pods = [0, 1, 2].map((n): [number, Partial<Slot>] => [n, { pod: podOf(n, outdated) }]);
+    const name = 'db-read-0';
+    const pod = podOf(0, { name, readyChangedMs: 0, roleLabel });
+    const reader = slotOf(0, { set: 'Readers', name, pod, volume: null, report: null });
+    const refused = [refusal('Pod', 'label', name)];
+    return decide(viewOf(settledOf({}, {}, { slots: [...ledSlots(...pods), reader], refused }))).action?.kind;
+  };
+  assert.equal(withReader(null), 'EvictPod');
+  assert.equal(withReader('voter'), undefined);
+});
+
+test('a rollout waits for the label of a voter that the budget does not count yet', () => {
+  const pods = [outdated, { ...outdated, roleLabel: null }, outdated];
+  assert.equal(withPods(pods, []).action?.kind, 'EvictPod');
+  assert.equal(withPods(pods, [refusal('Pod', 'label', 'db-1')]).action, null);
+});
+
+test('a lost member is replaced regardless of refused writes', () => {
+  const kinds = ['PodDisruptionBudget', 'Pod', 'Service', 'EndpointSlice', 'StatefulSet', 'Secret', 'PodMonitor'];
+  const volume = volumeOf(2, { incarnation: 'another', memberId: null, clusterId: null });
+  const slots = ledSlots([2, { volume, report: null }]);
+  const { action } = decide(viewOf(settledOf({}, {}, { slots, refused: kinds.map((kind) => refusal(kind)) })));
+  assert.ok(action?.kind === 'Record');
+  assert.equal(action.status.replacing?.name, 'db-2');
+});
+
+test('a promotion waits only if the existing budget would let a drain break quorum', () => {
+  const learner = memberOf(3, { role: 'Learner' });
+  const { cluster_id, config_index, members } = configurationOf(3);
+  const leader = reportedStatusOf(0, { peers: [peerOf(2), peerOf(3), peerOf(4)], last_index: 9 });
+  const joining = (minAvailable: number | null, refused: readonly RefusedWrite[]) =>
+    decide(
+      viewOf(
+        settledOf(
+          { replicas: 5 },
+          { target: { replicas: 5, readReplicas: 0, generation: 1 } },
+          {
+            slots: [slotOf(0, { report: { kind: 'Answered', status: leader } }), slotOf(1), slotOf(2), slotOf(3)],
+            configuration: { cluster_id, config_index, members: [...members, learner] },
+            sets: { Voters: { ...votersSet, replicas: 5 }, Readers: null },
+            pdb: minAvailable === null ? null : { minAvailable, disruptionsAllowed: 1 },
+            refused,
+          },
+        ),
+      ),
+    );
+  const refused = [refusal('PodDisruptionBudget')];
+  assert.equal(joining(3, refused).action?.kind, 'Promote');
+  assert.equal(joining(null, refused).action?.kind, 'Promote');
+  assert.equal(joining(2, []).action?.kind, 'Promote');
+  const { action, plan } = joining(2, refused);
+  assert.equal(action, null);
+  assert.match(plan.blockers.join(), /db-3 cannot be promoted yet: the PodDisruptionBudget would allow a drain/);
+});
+
+test('bootstrap waits if the members cannot reach each other', () => {
+  const refused = [refusal('Service', 'create', 'db-peers')];
+  const target = { replicas: 3, readReplicas: 0, generation: 1 };
+  const cluster = clusterOf({}, { target, hasFormed: false });
+  const empty = (ordinal: number) => {
+    const { incarnation } = memberOf(ordinal);
+    const {
+      cluster_id: _,
+      member_id: __,
+      role: ___,
+      leader: ____,
+      ...reported
+    } = reportedStatusOf(ordinal, { state: 'Parked' });
+    const volume = volumeOf(ordinal, { clusterId: null, memberId: null });
+    const report = { kind: 'Answered' as const, status: { ...reported, incarnation, reason: 'NoData' as const } };
+    return slotOf(ordinal, { volume, report });
+  };
+  const forming = (refusals: readonly RefusedWrite[]) => {
+    const { clusterID: _, ...status } = cluster.status;
+    const metadata = { ...cluster.metadata, finalizers: [finalizer] };
+    const slots = [empty(0), empty(1), empty(2)];
+    const bare = { cluster: { ...cluster, metadata, status }, slots, configuration: null, refused: refusals };
+    return decide(viewOf(settledOf({}, {}, bare)));
+  };
+  const { action } = forming([]);
+  assert.ok(action?.kind === 'Record' && action.status.founding !== undefined);
+  assert.equal(forming(refused).action, null);
+  assert.deepEqual(forming(refused).plan.blockers, ['could not create Service db-peers: the quota is used up']);
+});
