@@ -8,12 +8,12 @@ import { backupAccountOf } from '../api/backup.ts';
 import { currentBackups } from '../api/backup-scope.ts';
 import { labels } from '../api/names.ts';
 import { quantityValue } from '../api/quantity.ts';
-import { apiVersion, kind, type RaftCluster } from '../api/types.ts';
+import type { RaftCluster } from '../api/types.ts';
 import type { Container, Job, PodSpec } from '../kube/kinds.ts';
 import { destinationParts } from './backup-destination.ts';
 import { besideBackupPods, memberParts, scratch } from './backup-pod.ts';
-import { commandPod, commandPodMeta, withMemberAccount } from './command-pod.ts';
-import { withCommonMetadata } from './user-metadata.ts';
+import { commandPod, withMemberAccount } from './command-pod.ts';
+import { pluginJob } from './plugin-job.ts';
 
 export type DrillRequest = {
   /** The name of the Job. */
@@ -25,11 +25,6 @@ export type DrillRequest = {
 
 /** The containers that restore the newest backup to a file and then build a data directory from it. */
 export const restoringContainers = ['fetch-backup', 'restore-backup'] as const;
-
-/** The time allowed for restoring a backup before the writers start, and for comparing all keys after they finish. */
-const DAY_SECONDS = 86_400;
-/** How long the Job's output stays available to a user who was disconnected. */
-const KEPT_SECONDS = 600;
 
 const userDirectory = '/etc/quorate/user';
 
@@ -45,25 +40,12 @@ export function drillJob(cluster: RaftCluster, image: string, { name, forMs, use
     volumes: [...members.volumes, ...user.volumes],
     mounts: [...members.mounts, ...user.mounts],
   });
-  return withCommonMetadata(cluster, {
-    apiVersion: 'batch/v1',
-    kind: 'Job',
-    metadata: {
-      name,
-      namespace: metadata.namespace,
-      labels: { [labels.name]: 'quorate-drill' },
-      ownerReferences: [{ apiVersion, kind, name: metadata.name, uid: metadata.uid }],
-    },
-    spec: {
-      // No retries: a second attempt would start in the middle of the fault that ended the first attempt.
-      backoffLimit: 0,
-      activeDeadlineSeconds: DAY_SECONDS + Math.ceil(forMs / 1000),
-      ttlSecondsAfterFinished: KEPT_SECONDS,
-      template: {
-        metadata: commandPodMeta(cluster, { [labels.name]: 'quorate-drill', [labels.instance]: metadata.name }),
-        spec: { restartPolicy: 'Never', ...withRestore(cluster, withMemberAccount(cluster, pod)) },
-      },
-    },
+  return pluginJob(cluster, {
+    name,
+    labels: { [labels.name]: 'quorate-drill' },
+    podLabels: { [labels.name]: 'quorate-drill', [labels.instance]: metadata.name },
+    pod: withRestore(cluster, withMemberAccount(cluster, pod)),
+    extraSeconds: Math.ceil(forMs / 1000),
   });
 }
 

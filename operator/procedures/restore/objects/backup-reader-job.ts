@@ -6,17 +6,13 @@ import { backupAccountOf } from '../../../api/backup.ts';
 import { backupPodLabels } from '../../../api/names.ts';
 import { ownArchive } from '../../../api/restore.ts';
 import type { RestoreSource } from '../../../api/restore-status.ts';
-import { apiVersion, kind, type RaftCluster } from '../../../api/types.ts';
+import type { RaftCluster } from '../../../api/types.ts';
 import type { Job } from '../../../kube/kinds.ts';
 import { destinationParts } from '../../../resources/backup-destination.ts';
 import { besideBackupPods, raftClusterVariable } from '../../../resources/backup-pod.ts';
-import { commandPod, commandPodMeta, type QuorateCommand, reportVariable } from '../../../resources/command-pod.ts';
-import { withCommonMetadata } from '../../../resources/user-metadata.ts';
+import { commandPod, type QuorateCommand, reportVariable } from '../../../resources/command-pod.ts';
+import { pluginJob } from '../../../resources/plugin-job.ts';
 import { restoreArguments, scratchParts } from './restorer.ts';
-
-const DAY_SECONDS = 86_400;
-/** The plugin deletes the Job, unless it is killed. */
-const KEPT_SECONDS = 600;
 
 /** Restores a state as the restore pod would, with the same limits, and discards it. */
 export function dryRunJob(cluster: RaftCluster, image: string, name: string, source: RestoreSource): Job {
@@ -48,28 +44,11 @@ function readerJob(cluster: RaftCluster, image: string, name: string, command: O
     volumes: [...command.volumes, ...location.volumes],
     mounts: [...command.mounts, ...location.mounts],
   });
-  return withCommonMetadata(cluster, {
-    apiVersion: 'batch/v1',
-    kind: 'Job',
-    metadata: {
-      name,
-      namespace: metadata.namespace,
-      labels: backupPodLabels(metadata.name),
-      ownerReferences: [{ apiVersion, kind, name: metadata.name, uid: metadata.uid }],
-    },
-    spec: {
-      backoffLimit: 0,
-      activeDeadlineSeconds: DAY_SECONDS,
-      ttlSecondsAfterFinished: KEPT_SECONDS,
-      template: {
-        metadata: commandPodMeta(cluster, backupPodLabels(metadata.name)),
-        spec: {
-          ...pod,
-          ...besideBackupPods(cluster, backup),
-          serviceAccountName: backupAccountOf(metadata.name, backup),
-          restartPolicy: 'Never',
-        },
-      },
-    },
+  const labels = backupPodLabels(metadata.name);
+  return pluginJob(cluster, {
+    name,
+    labels,
+    podLabels: labels,
+    pod: { ...pod, ...besideBackupPods(cluster, backup), serviceAccountName: backupAccountOf(metadata.name, backup) },
   });
 }
