@@ -1,6 +1,4 @@
-/** Formats a forecast (the operator's predicted actions) as numbered steps followed by the outcome. */
-import type { Action } from '../../operator/plan/actions.ts';
-import { describeAction } from './describe-action.ts';
+import { describeStep, traitsOf } from '../../operator/plan/action-table.ts';
 import type { Forecast, Step } from './forecast.ts';
 
 export function forecastLines(cluster: string, { steps, end, plan, access }: Forecast): string[] {
@@ -23,13 +21,7 @@ export function forecastLines(cluster: string, { steps, end, plan, access }: For
   }
 }
 
-/**
- * The actions that are shown without a reason. A `Record` action (a status update) has the reason in its message. The
- * other two are routine steps for a new member and need no reason.
- */
-const plain: ReadonlySet<Action['kind']> = new Set(['Record', 'MarkVolume', 'Join']);
-
 function stepText({ action, reason }: Step, cluster: string): string {
-  const text = describeAction(action, cluster);
-  return plain.has(action.kind) ? text : `${text}: ${reason}`;
+  const text = describeStep(action, cluster);
+  return traitsOf(action).isSelfExplanatory ? text : `${text}: ${reason}`;
 }

@@ -1,4 +1,4 @@
-/** The actions on members, pods and volumes. */
+/** The actions on members, pods and volumes. action-table.ts has their texts and traits. */
 import type { ApiBootstrap, ApiJoin } from '../../client/api/membership.ts';
 import type { ApiReplicationChange } from '../../client/api/replication.ts';
 import type { SetName } from '../api/names.ts';

@@ -1,6 +1,7 @@
 /** Member reports have no resourceVersion, so only their age protects the actions that rely on them. Pure. */
 
 import type { Observed } from '../observe/types.ts';
+import { traitsOf } from '../plan/action-table.ts';
 import type { Action } from '../plan/actions.ts';
 
 const MAX_REPORT_AGE_MS = 30_000;
@@ -13,15 +14,8 @@ export function whyOutdated(action: Action, observed: Observed, reportAgeMs: num
 
 /** Whether the action can stop a pod or remove a member. */
 function isDisruptive(action: Action, { sets }: Observed): boolean {
-  if (action.kind !== 'ScaleSet') return disruptiveKinds.has(action.kind);
+  if (!traitsOf(action).mayDisrupt) return false;
+  if (action.kind !== 'ScaleSet') return true;
   const set = sets[action.set];
   return set !== null && (action.start > set.start || action.start + action.replicas < set.start + set.replicas);
 }
-
-const disruptiveKinds: ReadonlySet<Action['kind']> = new Set([
-  'EvictPod',
-  'DeletePod',
-  'RemoveMember',
-  'SetVoters',
-  'RecoverQuorum',
-]);

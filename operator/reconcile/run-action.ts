@@ -14,6 +14,7 @@ import type { KubeApi } from '../kube/types.ts';
 import type { Work } from '../kube/work-queue.ts';
 import type { ObserverParts } from '../observe/observe.ts';
 import type { BlockedAction } from '../observe/types.ts';
+import { traitsOf } from '../plan/action-table.ts';
 import type { Action } from '../plan/actions.ts';
 import type { Log } from '../telemetry/logging.ts';
 import type { OperatorMetrics } from '../telemetry/metrics.ts';
@@ -25,16 +26,6 @@ import { STALE_VIEW_MS } from './requeue-backoff.ts';
 
 /** An action is considered ineffective if it is still needed after this many identical attempts. */
 const MAX_REPETITIONS = 5;
-/** Actions whose effect shows in the next read from the API server, unless a mutating webhook undoes it. */
-const patches: ReadonlySet<Action['kind']> = new Set([
-  'MarkVolume',
-  'ReleaseVolume',
-  'ShieldVolumes',
-  'GrowVolume',
-  'ScaleSet',
-  'AddFinalizer',
-  'MarkCluster',
-]);
 
 type Failure = Pick<BlockedAction, 'cause' | 'problem' | 'advice'>;
 
@@ -127,7 +118,7 @@ export async function runAction(
   }
   const againAfterMs = requeueBackoff.afterAction(action) + (outcome.kind === 'Superseded' ? STALE_VIEW_MS : 0);
   const isRepeated =
-    requeueBackoff.repetitions >= MAX_REPETITIONS && (patches.has(action.kind) || outcome.kind !== 'Done');
+    requeueBackoff.repetitions >= MAX_REPETITIONS && (traitsOf(action).isPatch || outcome.kind !== 'Done');
   // An ineffective action stays blocked after a retry, because the response does not show whether the retry had an
   // effect. If it did, the rules stop requesting the action, and `blockedActions` then forgets it.
   if (isRepeated || blockedActions.find(action)?.cause === 'Ineffective') {

@@ -1,5 +1,6 @@
 /** Defines all of the operator's metrics and their help texts. */
 import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from 'prom-client';
+import { actionKinds } from '../plan/action-table.ts';
 
 export type OperatorMetrics = {
   readonly registry: Registry;
@@ -33,9 +34,6 @@ export type OperatorMetrics = {
 const reconcileBuckets = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30];
 const requestSeconds = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
 
-const actionKinds = `Record Bootstrap AddLearner Join Promote SetVoters TransferLeader SetAuthentication RemoveMember
-  MarkVolume DeleteVolume ReleaseVolume ShieldVolumes GrowVolume ScaleSet EvictPod DeletePod RecoverQuorum DisposeVolume
-  LetStop LeaveServices AddFinalizer RemoveFinalizer StopCascade MarkCluster RaiseRevision SetFence DeleteSet`;
 const childKinds = `StatefulSet Service EndpointSlice PodDisruptionBudget NetworkPolicy Deployment PodMonitor
   PrometheusRule GrafanaDashboard`;
 /** The codes of the API server, and those of members that are unavailable. */
@@ -152,7 +150,7 @@ export function createOperatorMetrics(): OperatorMetrics {
 
 /** Creates the series of rare events, because `increase()` misses the event with which a series first appears. */
 function startAtZero({ actions, childWrites, reconcileErrors }: OperatorMetrics): void {
-  for (const kind of actionKinds.split(/\s+/)) {
+  for (const kind of actionKinds) {
     for (const outcome of ['Done', 'Superseded', 'Refused', 'Failed']) actions.inc({ kind, outcome }, 0);
   }
   for (const kind of childKinds.split(/\s+/)) {
