@@ -1,10 +1,8 @@
 /** Runs a Job that reads the backup destination, and returns its report. The Job is always deleted at the end. */
 import type * as z from 'zod';
-import { commandContainer } from '../../operator/api/names.ts';
 import { type Job, jobKind, type Pod, podKind } from '../../operator/kube/kinds.ts';
 import type { KubeApi, Stored } from '../../operator/kube/types.ts';
-import { whyNotReady } from '../../operator/observe/jobs/backup-runs.ts';
-import { findContainer, readReport } from '../../operator/observe/pods/command-result.ts';
+import { hasExited, readAuxiliaryPod, whyNotReady } from '../../operator/observe/jobs/auxiliary-pod.ts';
 import { Warnings } from '../../operator/observe/pods/warning-events.ts';
 import { LOST_REPORT_ADVICE } from '../../operator/view/lost-report.ts';
 import { UserError } from '../../platform/text/user-error.ts';
@@ -61,12 +59,12 @@ async function endedPod(
     if (hadPod && (pod === undefined || pod.metadata.deletionTimestamp !== undefined))
       throw new UserError(`the pod of Job ${name} was deleted before it finished: run the command again`);
     hadPod = pod !== undefined;
-    const state = pod && findContainer(pod, commandContainer)?.state;
+    const command = pod && readAuxiliaryPod(pod, 'restore');
     // A sidecar may keep the pod running.
-    if (pod !== undefined && (state?.terminated !== undefined || pod.status?.phase === 'Failed')) return pod;
-    if (state?.running !== undefined) continue;
+    if (pod && command && (hasExited(command) || pod.status?.phase === 'Failed')) return pod;
+    if (command?.kind === 'Running') continue;
     const cause =
-      (pod && whyNotReady(pod)) ??
+      (command && whyNotReady(command)) ??
       (await warnings.of({ namespace, by: { uid: pod?.metadata.uid ?? uid } }))[0]?.message;
     if (nowMs() - beganMs >= startLimitMs)
       throw new UserError(`the pod of Job ${name} does not start: ${cause ?? 'check the events of its namespace'}`);
@@ -75,14 +73,16 @@ async function endedPod(
 }
 
 function resultOf<T>(pod: Stored<Pod>, schema: z.ZodType<T>): JobResult<T> {
-  const container = findContainer(pod, commandContainer);
-  const ended = container?.state?.terminated;
-  if (ended?.reason === 'OOMKilled')
+  const command = readAuxiliaryPod(pod, 'restore');
+  // `--list` and `--dry-run` take their limits from different fields.
+  if (command.exit?.reason === 'OOMKilled')
     throw new UserError(`pod ${pod.metadata.name} ran out of memory: raise its limit in spec.auxiliaryResources`);
   // An eviction explains more than the log of the killed command.
-  if (ended?.exitCode !== 0)
-    throw new UserError(pod.status?.message ?? whyNotReady(pod) ?? `pod ${pod.metadata.name} failed without a message`);
-  const report = readReport(container, schema);
+  if (command.kind !== 'Done')
+    throw new UserError(
+      pod.status?.message ?? whyNotReady(command) ?? `pod ${pod.metadata.name} failed without a message`,
+    );
+  const report = command.report(schema);
   if (report === null) throw new UserError(`pod ${pod.metadata.name} left no readable report: ${LOST_REPORT_ADVICE}`);
-  return { report, durationSeconds: (Date.parse(ended.finishedAt!) - Date.parse(ended.startedAt!)) / 1000 };
+  return { report, durationSeconds: (command.exit.finishedAtMs - command.exit.startedAtMs) / 1000 };
 }

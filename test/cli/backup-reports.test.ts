@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { cp, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { errorMessageIn } from '../../operator/observe/jobs/backup-runs.ts';
+import { errorMessageIn } from '../../operator/observe/jobs/auxiliary-pod.ts';
 import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { UpCluster } from './testing/cluster.ts';
 

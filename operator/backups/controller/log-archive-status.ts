@@ -5,7 +5,7 @@ import { labels, logArchiver } from '../../api/names.ts';
 import type { RaftCluster } from '../../api/types.ts';
 import { type Deployment, type Pod, podKind } from '../../kube/kinds.ts';
 import type { Cache, KubeApi } from '../../kube/types.ts';
-import { whyNotReady } from '../../observe/jobs/backup-runs.ts';
+import { readAuxiliaryPod, whyNotReady } from '../../observe/jobs/auxiliary-pod.ts';
 import { findDeploymentRefusal } from '../../observe/pods/pod-causes.ts';
 import type { WarningsOf } from '../../observe/pods/warning-events.ts';
 import { archiverPort } from '../../resources/log-archiver.ts';
@@ -41,7 +41,7 @@ export async function logArchiveStatus(
     const refusal = findDeploymentRefusal(warnings, name)?.message;
     return { archived: false, message: refusal ?? 'the archiver pod does not exist yet' };
   }
-  const why = health?.problem ?? whyNotReady(pod);
+  const why = health?.problem ?? whyNotReady(readAuxiliaryPod(pod, 'backup'));
   if (why !== null || pod.status?.phase !== 'Pending')
     return { archived: false, message: why ?? 'the archiver pod is not ready yet' };
   const [warning] = await warningsOf({ namespace, by: pod.metadata });

@@ -1,7 +1,7 @@
-/** Parses the output of `quorate backup run --report-file`, which may come from another Quorate version. */
+/** The output of `quorate backup run --report-file`, which may come from another Quorate version. */
 import * as z from 'zod';
 
-const schema = z.object({
+export const backupReport = z.object({
   backup: z.object({
     id: z.string(),
     cluster_id: z.string(),
@@ -19,13 +19,4 @@ const schema = z.object({
   missing: z.array(z.string()).optional(),
 });
 
-export type BackupReport = z.output<typeof schema>;
-
-/** Parses a termination message as a report; null if it is not one. */
-export function reportIn(terminationMessage: string | null): BackupReport | null {
-  try {
-    return schema.parse(JSON.parse(terminationMessage ?? ''));
-  } catch {
-    return null;
-  }
-}
+export type BackupReport = z.output<typeof backupReport>;

@@ -8,7 +8,8 @@ import { controllerOf } from '../../kube/controller-of.ts';
 import type { Job, Pod } from '../../kube/kinds.ts';
 import type { Kind, KubeObject, Stored } from '../../kube/types.ts';
 import type { BackupJob, BackupRun, RefusedJob } from '../types.ts';
-import { reportIn } from './backup-report.ts';
+import { type AuxiliaryPod, hasExited, readAuxiliaryPod, whyNotStarted } from './auxiliary-pod.ts';
+import { backupReport } from './backup-report.ts';
 
 export interface RaftBackupObject extends KubeObject {
   readonly spec?: { readonly clusterName: string };
@@ -74,10 +75,11 @@ function backupJob(job: Stored<Job>, pods: readonly Pod[]): BackupJob {
   const messages = newestFirst.map(terminationMessage).filter((reported) => reported !== null);
   // The report may come from an older pod, because Kubernetes retries the Job if a sidecar fails after the backup was
   // taken.
-  const report = messages.map(reportIn).find((reported) => reported !== null) ?? null;
+  const report =
+    newestFirst.map((pod) => commandIn(pod).report(backupReport)).find((reported) => reported !== null) ?? null;
   const failure = endOf(job, 'Failed');
   const isOutlived = newest !== undefined && isOutlivedByOthers(newest);
-  const { state } = commandIn(newest) ?? {};
+  const command = newest === undefined ? null : commandIn(newest);
   return {
     uid: job.metadata.uid,
     createdMs: createdMs(job),
@@ -88,12 +90,12 @@ function backupJob(job: Stored<Job>, pods: readonly Pod[]): BackupJob {
           ? 'Failed'
           : null,
     isActive: !hasEnded(job) && (newest === undefined || pods.some(({ status }) => !isOver(status?.phase))),
-    hasStarted: state?.running !== undefined || state?.terminated !== undefined,
+    hasStarted: command !== null && command.kind !== 'Pending',
     startingSinceMs: createdMs(newest ?? job),
     newestUid: (newest ?? job).metadata!.uid!,
     terminationMessage: messages[0] ?? null,
     report,
-    waitingFor: newest === undefined ? null : waitingFor(newest),
+    waitingFor: command && whyNotStarted(command),
     givenUpFor: failure === undefined ? null : whyGivenUp(failure),
   };
 }
@@ -108,7 +110,7 @@ function isOver(phase: string | undefined): boolean {
  */
 function isOutlivedByOthers(pod: Pod): boolean {
   const others = pod.status?.containerStatuses?.filter(({ name }) => name !== commandContainer) ?? [];
-  return commandIn(pod)?.state?.terminated !== undefined && others.some(({ state }) => state?.running);
+  return hasExited(commandIn(pod)) && others.some(({ state }) => state?.running);
 }
 
 function whyGivenUp({ reason, message }: { readonly reason?: string; readonly message?: string }): string {
@@ -117,40 +119,20 @@ function whyGivenUp({ reason, message }: { readonly reason?: string; readonly me
   return message ?? reason ?? 'the Job failed, and its pod no longer exists';
 }
 
-/** The container that runs `quorate backup`. */
-function commandIn(pod: Pod | undefined) {
-  return pod?.status?.containerStatuses?.find(({ name }) => name === commandContainer);
-}
-
 function createdMs({ metadata }: KubeObject): number {
   return Date.parse(metadata?.creationTimestamp ?? '');
 }
 
-/** The command's report or the end of its log. If the command left neither, the reason why the pod terminated. */
+/** The command's report or error. If the command left neither, the reason why the pod terminated. */
 function terminationMessage(pod: Pod): string | null {
   const { status } = pod;
-  const ended = commandIn(pod)?.state?.terminated;
-  if (ended?.message) return errorMessageIn(ended.message);
-  if (status?.phase !== 'Failed' && !ended?.exitCode) return null;
-  return status?.message ?? ended?.reason ?? status?.reason ?? null;
+  const command = commandIn(pod);
+  const exit = hasExited(command) ? command.exit : null;
+  if (exit?.message != null) return exit.message;
+  if (status?.phase !== 'Failed' && command.kind !== 'Failed') return null;
+  return status?.message ?? exit?.reason ?? status?.reason ?? null;
 }
 
-/** The last `quorate` error message in a log, or the whole log if there is none. */
-export function errorMessageIn(log: string): string {
-  const complaint = log.split('\n').findLast((line) => line.startsWith('quorate: '));
-  return complaint?.slice('quorate: '.length) ?? log.trim();
-}
-
-/** Why a long-running pod is not ready, according to its command or Kubernetes; null if unknown. */
-export function whyNotReady(pod: Pod): string | null {
-  const container = commandIn(pod);
-  const ended = container?.state?.terminated ?? container?.lastState?.terminated;
-  return ended?.message ? errorMessageIn(ended.message) : waitingFor(pod);
-}
-
-function waitingFor(pod: Pod): string | null {
-  const waiting = commandIn(pod)?.state?.waiting;
-  if (waiting?.message) return `${waiting.reason}: ${waiting.message}`;
-  const unscheduled = pod.status?.conditions?.find(({ type, status: is }) => type === 'PodScheduled' && is === 'False');
-  return unscheduled?.message ?? null;
+function commandIn(pod: Pod): AuxiliaryPod {
+  return readAuxiliaryPod(pod, 'backup');
 }

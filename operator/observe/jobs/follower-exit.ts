@@ -1,11 +1,11 @@
 /** Reads how the follower's process last ended. Its pod is not cached, so this is only done while a fence is awaited. */
 import { followerLabels } from '../../api/follow.ts';
-import { commandContainer } from '../../api/names.ts';
 import type { RaftCluster } from '../../api/types.ts';
 import { controllerOf } from '../../kube/controller-of.ts';
 import { podKind } from '../../kube/kinds.ts';
 import type { KubeApi } from '../../kube/types.ts';
 import type { FollowerExit } from '../types.ts';
+import { readAuxiliaryPod } from './auxiliary-pod.ts';
 
 export async function readFollowerExit(
   { metadata, status }: RaftCluster,
@@ -22,9 +22,8 @@ export async function readFollowerExit(
       .filter((pod) => controllerOf(pod.metadata)?.kind === 'ReplicaSet')
       // A follower that is stopped before it has seen the promotion also exits with 0.
       .filter((pod) => pod.metadata.deletionTimestamp === undefined)
-      .flatMap((pod) => pod.status?.containerStatuses?.filter(({ name }) => name === commandContainer) ?? [])
-      .flatMap(({ state, lastState }) => state?.terminated ?? lastState?.terminated ?? [])
-      .map(({ finishedAt, exitCode }) => ({ atMs: Date.parse(String(finishedAt)), hasSucceeded: exitCode === 0 }))
+      .flatMap((pod) => readAuxiliaryPod(pod, 'follower').exit ?? [])
+      .map(({ finishedAtMs, code }) => ({ atMs: finishedAtMs, hasSucceeded: code === 0 }))
       .toSorted((a, b) => b.atMs - a.atMs)[0]
   );
 }

@@ -1,14 +1,14 @@
 /** Reports the progress of the pod that restores an archive for the initial members. Pure. */
 import { isIPv6 } from 'node:net';
 import * as z from 'zod';
-import { annotations, commandContainer, labels, ports, verifyContainer } from '../../api/names.ts';
+import { annotations, labels, ports, verifyContainer } from '../../api/names.ts';
 import { archiveText, archiveToRestore } from '../../api/restore.ts';
 import type { RaftCluster } from '../../api/types.ts';
 import type { Pod } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/types.ts';
-import { type ContainerStatus, findContainer, readReport } from '../pods/command-result.ts';
+import { findContainer } from '../pods/command-result.ts';
 import type { RestorerView } from '../types.ts';
-import { errorMessageIn } from './backup-runs.ts';
+import { type AuxiliaryPod, readAuxiliaryPod } from './auxiliary-pod.ts';
 
 const reportSchema = z.object({ timeline: z.int(), revision: z.int(), as_of: z.string() });
 
@@ -33,9 +33,9 @@ export function restorerView(cluster: RaftCluster, pods: readonly Stored<Pod>[])
   const archive = archiveToRestore(cluster);
   const pod = restorerPod(pods);
   if (archive === null || pod?.metadata.annotations?.[annotations.snapshot] !== archiveText(archive)) return null;
-  const { podIP: ip, conditions = [] } = pod.status ?? {};
-  const verifier = findContainer(pod, verifyContainer);
-  const report = readReport(verifier, reportSchema);
+  const ip = pod.status?.podIP;
+  const verifier = readAuxiliaryPod(pod, 'restore', verifyContainer);
+  const report = verifier.report(reportSchema);
   if (ip !== undefined && isReady(pod)) {
     const { name } = pod.metadata;
     const state = report && { timeline: report.timeline, revision: report.revision, asOf: report.as_of, pod: name };
@@ -45,28 +45,19 @@ export function restorerView(cluster: RaftCluster, pods: readonly Stored<Pod>[])
       ...(state && { state }),
     };
   }
-  const unscheduled = conditions.find(({ type, status }) => type === 'PodScheduled' && status === 'False');
-  if (unscheduled?.message !== undefined) return { kind: 'Failed', problem: unscheduled.message };
-  const container = (report === null ? verifier : undefined) ?? findContainer(pod, commandContainer);
-  const failure = container === undefined ? null : failureOf(container);
-  return failure ?? { kind: container?.state?.running === undefined && report === null ? 'Starting' : 'Restoring' };
+  if (verifier.unschedulable !== null) return { kind: 'Failed', problem: verifier.unschedulable };
+  const isVerifying = report === null && findContainer(pod, verifyContainer) !== undefined;
+  const command = isVerifying ? verifier : readAuxiliaryPod(pod, 'restore');
+  return failureOf(command) ?? { kind: command.kind !== 'Running' && report === null ? 'Starting' : 'Restoring' };
 }
 
-function failureOf({ state, lastState, restartCount }: ContainerStatus): RestorerView | null {
-  const { reason, message = '' } = state?.waiting ?? {};
-  if (reason !== undefined && !['CrashLoopBackOff', 'ContainerCreating', 'PodInitializing'].includes(reason)) {
-    return { kind: 'Failed', problem: `${reason}: ${message}` };
-  }
+function failureOf({ kind, waiting, exit, restarts }: AuxiliaryPod): RestorerView | null {
+  if (waiting !== null && !['CrashLoopBackOff', 'ContainerCreating', 'PodInitializing'].includes(waiting.reason))
+    return { kind: 'Failed', problem: `${waiting.reason}: ${waiting.message}` };
   // Do not report the first failure. It may be transient, and the kubelet restarts the container immediately.
-  const ended = state?.terminated ?? lastState?.terminated;
-  if (ended === undefined || restartCount === 0) return null;
-  const problem =
-    ended.reason === 'OOMKilled'
-      ? 'the restore needs more memory than spec.resources.limits allows, or spec.auxiliaryResources.restore if set'
-      : ended.message
-        ? errorMessageIn(ended.message)
-        : (ended.reason ?? `the restore exited with code ${ended.exitCode}`);
+  if (exit === null || restarts === 0) return null;
+  const problem = exit.message ?? exit.reason ?? `the restore exited with code ${exit.code}`;
   // A second attempt that is still running may succeed.
-  const hasExited = state?.running === undefined || restartCount > 1;
+  const hasExited = kind !== 'Running' || restarts > 1;
   return { kind: 'Failed', problem, ...(hasExited && { hasExited }) };
 }
