@@ -79,7 +79,7 @@ async function details(kubernetes: Kubernetes, name: string | undefined, { outpu
     operatorPresence(kubernetes.api, cluster.metadata.namespace),
   ]);
   const nowMs = Date.now();
-  const hasAnyResponse = obstacles.length === 0 || reports.values().some(({ kind }) => kind === 'Answered');
+  const hasAnyResponse = obstacles.length === 0 || reports.values().some(({ kind }) => kind === 'Responded');
   // Without an operator the status is stale, so prefer the members' own reports if any are available.
   const isStatusOld = operator.kind === 'Absent' && hasAnyResponse;
   const views = memberViews(cluster.status.members ?? [], reports, nowMs, isStatusOld);

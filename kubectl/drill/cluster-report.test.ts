@@ -13,7 +13,7 @@ test('a fault that the API server rejects ends the drill with a report', async (
     signal: new AbortController().signal,
     onRestored: () => {},
     onFaultResult: () => {},
-    lookEveryMs: 1,
+    pollIntervalMs: 1,
   });
   assert.deepEqual([report.verdict, report.why], ['FAILED', 'evict Pod apps/db-2: it failed']);
   assert.deepEqual(

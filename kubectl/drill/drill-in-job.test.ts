@@ -22,7 +22,7 @@ function begin(
     signal,
     onRestored: () => {},
     onFaultResult,
-    lookEveryMs: 1,
+    pollIntervalMs: 1,
   });
   return { model, drilling };
 }
@@ -91,7 +91,7 @@ test('a drill fails and names the pod if the cluster does not recover from a fau
       name: 'db',
       transferLeader: () => model.transferLeader(),
       signal: new AbortController().signal,
-      lookEveryMs: 1,
+      pollIntervalMs: 1,
     },
     voters: 3,
     workload,

@@ -26,7 +26,7 @@ export type DrillInJob = {
   readonly onRestored: (revision: number) => void;
   readonly onFaultResult: (result: FaultResult) => void;
   /** The polling interval. */
-  readonly lookEveryMs?: number;
+  readonly pollIntervalMs?: number;
 };
 
 /** How long the writers may take to verify their writes after they are told to stop. */
@@ -39,7 +39,7 @@ const FINAL_REPORT_MS = 60_000;
  * @throws AbortError if the drill is interrupted before the writers start
  */
 export async function drillInJob(options: DrillInJob): Promise<Report> {
-  const { kubernetes, cluster, request, lookEveryMs = 1_000 } = options;
+  const { kubernetes, cluster, request, pollIntervalMs = 1_000 } = options;
   const { api } = kubernetes;
   const { namespace, name } = cluster.metadata;
   const image = cluster.status.image ?? cluster.spec.image;
@@ -51,12 +51,12 @@ export async function drillInJob(options: DrillInJob): Promise<Report> {
   const end = new AbortController();
   const signal = AbortSignal.any([options.signal, end.signal]);
   try {
-    const pod = await startedPod(api, { namespace, name: job.name, uid: job.uid }, lookEveryMs, signal);
+    const pod = await startedPod(api, { namespace, name: job.name, uid: job.uid }, pollIntervalMs, signal);
     await reportRestored(options, pod);
     const workload = new WorkloadProgress();
     const listening = async (): Promise<void> => {
       try {
-        for await (const line of linesOf(kubernetes, pod, lookEveryMs, end.signal)) workload.hear(line);
+        for await (const line of linesOf(kubernetes, pod, pollIntervalMs, end.signal)) workload.readLine(line);
       } catch (error) {
         // The log of a deleted pod can disappear, which is harmless once the report has been read.
         if (workload.report === null) throw error;
@@ -65,13 +65,13 @@ export async function drillInJob(options: DrillInJob): Promise<Report> {
     };
     const breaking = async (): Promise<void> => {
       try {
-        await breakOnceBegun({ ...options, lookEveryMs, signal }, workload);
+        await injectFaultsOnceStarted({ ...options, pollIntervalMs, signal }, workload);
       } catch (error) {
-        if (!options.signal.aborted || !workload.hasBegun) throw error;
+        if (!options.signal.aborted || !workload.hasStarted) throw error;
         // The user interrupted the drill. Deleting the Job sends SIGTERM to the writers, which then stop and report.
         await removeJob();
         const deadline = AbortSignal.any([end.signal, AbortSignal.timeout(FINAL_REPORT_MS)]);
-        await untilOver(workload, lookEveryMs, deadline).catch(() => {
+        await untilFinished(workload, pollIntervalMs, deadline).catch(() => {
           throw new UserError('the workload produced no report: it did not exit within a minute of the interruption');
         });
       }
@@ -89,8 +89,8 @@ export async function drillInJob(options: DrillInJob): Promise<Report> {
   }
 }
 
-async function untilOver(workload: WorkloadProgress, lookEveryMs: number, signal: AbortSignal): Promise<void> {
-  while (!workload.isOver) await sleep(lookEveryMs, undefined, { signal });
+async function untilFinished(workload: WorkloadProgress, pollIntervalMs: number, signal: AbortSignal): Promise<void> {
+  while (!workload.isOver) await sleep(pollIntervalMs, undefined, { signal });
 }
 
 async function reportRestored({ kubernetes, onRestored, signal }: DrillInJob, pod: Stored<Pod>): Promise<void> {
@@ -105,20 +105,20 @@ async function reportRestored({ kubernetes, onRestored, signal }: DrillInJob, po
   onRestored((JSON.parse(await lastLineOf(kubernetes, pod, fetching, signal)) as { revision: number }).revision);
 }
 
-async function breakOnceBegun(
-  options: DrillInJob & { readonly lookEveryMs: number },
+async function injectFaultsOnceStarted(
+  options: DrillInJob & { readonly pollIntervalMs: number },
   workload: WorkloadProgress,
 ): Promise<void> {
-  const { kubernetes, cluster, request, transferLeader, signal, onFaultResult, lookEveryMs } = options;
+  const { kubernetes, cluster, request, transferLeader, signal, onFaultResult, pollIntervalMs } = options;
   const { namespace, name } = cluster.metadata;
-  while (!workload.hasBegun && !workload.isOver) await sleep(lookEveryMs, undefined, { signal });
+  while (!workload.hasStarted && !workload.isOver) await sleep(pollIntervalMs, undefined, { signal });
   await injectFaults({
-    target: { api: kubernetes.api, namespace, name, transferLeader, signal, lookEveryMs },
+    target: { api: kubernetes.api, namespace, name, transferLeader, signal, pollIntervalMs },
     voters: cluster.spec.replicas,
     workload,
     forMs: request.forMs,
     onFaultResult,
   });
   // No more faults are injected, but the user can still interrupt the drill until the writers finish.
-  await untilOver(workload, lookEveryMs, signal);
+  await untilFinished(workload, pollIntervalMs, signal);
 }

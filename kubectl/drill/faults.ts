@@ -20,7 +20,7 @@ export type Target = {
   /** Aborts the attempt to inject a fault. */
   readonly signal: AbortSignal;
   /** The interval for retrying rejected requests and for polling for recovery. */
-  readonly lookEveryMs: number;
+  readonly pollIntervalMs: number;
 };
 
 export type Fault = {
@@ -41,7 +41,7 @@ export const faults: readonly Fault[] = [
     name: 'hand leadership over',
     usuallyMs: () => POD_MS / 3,
     inflict: async (target) => {
-      await insist(target, target.transferLeader);
+      await retryUntilDone(target, target.transferLeader);
       return [];
     },
   },
@@ -49,10 +49,10 @@ export const faults: readonly Fault[] = [
     name: 'evict a follower',
     usuallyMs: () => POD_MS,
     inflict: async (target) => {
-      const pod = (await insist(target, () => leaderFirst(target))).at(-1)!;
+      const pod = (await retryUntilDone(target, () => leaderFirst(target))).at(-1)!;
       const { name, uid } = pod.metadata;
       const evict = () => target.api.evict({ namespace: target.namespace, name }, { uid });
-      await insist(target, async () => (await evict().catch(ifReplaced))?.outcome !== 'Refused');
+      await retryUntilDone(target, async () => (await evict().catch(ifReplaced))?.outcome !== 'Refused');
       return [pod];
     },
   },
@@ -60,10 +60,10 @@ export const faults: readonly Fault[] = [
     name: "delete the leader's pod",
     usuallyMs: () => POD_MS,
     inflict: async (target) => {
-      const pod = (await insist(target, () => leaderFirst(target)))[0]!;
+      const pod = (await retryUntilDone(target, () => leaderFirst(target)))[0]!;
       const { name, uid } = pod.metadata;
       const remove = () => target.api.delete(podKind, { namespace: target.namespace, name }, { uid });
-      await insist(target, async () => (await remove().catch(ifReplaced)) ?? true);
+      await retryUntilDone(target, async () => (await remove().catch(ifReplaced)) ?? true);
       return [pod];
     },
   },
@@ -71,9 +71,9 @@ export const faults: readonly Fault[] = [
     name: 'restart every member',
     usuallyMs: (voters) => voters * POD_MS,
     inflict: async (target) => {
-      const pods = await insist(target, () => votersOf(target));
+      const pods = await retryUntilDone(target, () => votersOf(target));
       const spec = { restartedAt: new Date().toISOString() };
-      await insist(target, () => target.api.patch(raftClusterKind, target, { spec }));
+      await retryUntilDone(target, () => target.api.patch(raftClusterKind, target, { spec }));
       return pods;
     },
   },
@@ -83,11 +83,11 @@ export const faults: readonly Fault[] = [
  * Retries until the action succeeds. A rejected request may succeed a moment later: the PodDisruptionBudget may not yet
  * reflect the recovery from the previous fault, or the API server may be briefly unavailable.
  */
-async function insist<T>({ signal, lookEveryMs }: Target, action: () => Promise<T | false>): Promise<T> {
+async function retryUntilDone<T>({ signal, pollIntervalMs }: Target, action: () => Promise<T | false>): Promise<T> {
   for (;;) {
     const outcome = await action().catch(ignoreTransient);
     if (outcome !== undefined && outcome !== false) return outcome;
-    await sleep(lookEveryMs, undefined, { signal });
+    await sleep(pollIntervalMs, undefined, { signal });
   }
 }
 

@@ -23,7 +23,7 @@ const ON_ITS_WAY: ReadonlySet<string> = new Set(['PodInitializing', 'ContainerCr
 export async function startedPod(
   api: KubeApi,
   job: ObjectName & { readonly uid: string },
-  lookEveryMs: number,
+  pollIntervalMs: number,
   signal: AbortSignal,
 ): Promise<Stored<Pod>> {
   const beganMs = performance.now();
@@ -35,7 +35,7 @@ export async function startedPod(
     const problem = pod === undefined ? `Kubernetes has not created a pod for Job ${job.name}` : problemOf(pod);
     if (problem !== null && performance.now() - beganMs > TIMEOUT_MS)
       throw new UserError(`the workload cannot start: ${problem}`);
-    await sleep(lookEveryMs, undefined, { signal });
+    await sleep(pollIntervalMs, undefined, { signal });
   }
 }
 
@@ -56,7 +56,7 @@ async function throwIfRefused(
 export async function* linesOf(
   kubernetes: Kubernetes,
   { metadata }: Stored<Pod>,
-  lookEveryMs: number,
+  pollIntervalMs: number,
   signal: AbortSignal,
 ): AsyncGenerator<string, void, undefined> {
   const { namespace = '', name } = metadata;
@@ -76,7 +76,7 @@ export async function* linesOf(
     } catch (error) {
       ignoreTransient(error);
     }
-    await sleep(lookEveryMs, undefined, { signal });
+    await sleep(pollIntervalMs, undefined, { signal });
   }
 }
 

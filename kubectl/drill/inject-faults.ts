@@ -53,21 +53,21 @@ export async function injectFaults(run: FaultRun): Promise<void> {
 
 async function endure(fault: Fault, run: FaultRun): Promise<void> {
   const { target, voters, workload, timeoutPerPodMs = 300_000 } = run;
-  const { lookEveryMs } = target;
+  const { pollIntervalMs } = target;
   const deadline = AbortSignal.timeout(timeoutPerPodMs * voters);
   const signal = AbortSignal.any([target.signal, deadline]);
   let problem: string | null = 'the request keeps being rejected or timing out';
   try {
     const replaced = await fault.inflict({ ...target, signal });
     while (problem !== null && !workload.isOver) {
-      await sleep(lookEveryMs, undefined, { signal });
+      await sleep(pollIntervalMs, undefined, { signal });
       problem = await currentProblem(target, replaced);
     }
     problem = 'no writes succeed';
     // Wait for the next successful write. Gaps (pauses in writes) that are reported after that write belong to the next
     // fault.
     for (const { writes } = workload; !workload.isOver && workload.writes === writes;)
-      await sleep(lookEveryMs, undefined, { signal });
+      await sleep(pollIntervalMs, undefined, { signal });
   } catch (error) {
     if (!deadline.aborted || target.signal.aborted) throw error;
     throw new UserError(`${fault.name}: timed out after ${(timeoutPerPodMs * voters) / 60_000} minutes: ${problem}`);

@@ -4,7 +4,7 @@ import type { DrillEvent, Report } from '../../cli/drill/report/events.ts';
 import type { Gap } from '../../cli/drill/report/gaps.ts';
 
 export class WorkloadProgress {
-  hasBegun = false;
+  hasStarted = false;
   /** Whether the writers' output has ended. */
   isOver = false;
   /** The number of acknowledged writes. */
@@ -15,13 +15,13 @@ export class WorkloadProgress {
   lastMessage = 'its pod was terminated or deleted';
   #longestGap: Gap | null = null;
 
-  hear(line: string): void {
+  readLine(line: string): void {
     if (!line.startsWith('{')) {
       this.lastMessage = line;
       return;
     }
     const event = JSON.parse(line) as DrillEvent;
-    if (event.kind === 'Began') this.hasBegun = true;
+    if (event.kind === 'Began') this.hasStarted = true;
     if (event.kind === 'Progress') this.writes = event.writes;
     if (event.kind === 'Ended') {
       const { kind: _, time_ms: __, ...report } = event;

@@ -32,10 +32,10 @@ export type Tailed = {
 };
 
 const MOMENT_MS = 250;
-const LOOK_FOR_PODS_MS = 3_000;
+const POD_POLL_INTERVAL_MS = 3_000;
 
 export async function tailPods(
-  { pods, read, show, refused, lost, resyncMs = LOOK_FOR_PODS_MS }: Tailed,
+  { pods, read, show, refused, lost, resyncMs = POD_POLL_INTERVAL_MS }: Tailed,
   signal: AbortSignal,
 ): Promise<void> {
   const followed = new Set<string>();
@@ -65,10 +65,10 @@ export async function tailPods(
       return [];
     }
   };
-  let nextLookMs = 0;
+  let nextPollMs = 0;
   while (!signal.aborted) {
-    if (performance.now() >= nextLookMs) {
-      nextLookMs = performance.now() + resyncMs;
+    if (performance.now() >= nextPollMs) {
+      nextPollMs = performance.now() + resyncMs;
       for (const pod of await look()) {
         // If the log ended although the container is running, the API server lost its connection to the node. That
         // causes no error, so detect it here and read the log again.

@@ -1,7 +1,7 @@
 /** Predicts the state after a successful action, as the operator's next reconciliation would observe it. Pure. */
 import type { ApiStatus } from '../../client/api/status.ts';
 import { finalizer, type RaftClusterStatus } from '../../operator/api/types.ts';
-import type { Observed, Slot } from '../../operator/observe/types.ts';
+import type { Observed, ObservedInstance } from '../../operator/observe/types.ts';
 import { effectOf } from '../../operator/plan/action-effect.ts';
 import type { Action } from '../../operator/plan/actions.ts';
 
@@ -37,13 +37,13 @@ export function afterAction(now: Observed, action: Action): Observed | null {
     case 'LeaderChanged':
       return ledBy(now, effect.to);
     case 'AuthenticationSet':
-      return withSlots(now, (slot) => reporting(slot, { auth_enabled: effect.isEnabled }));
+      return withInstances(now, (instance) => reporting(instance, { auth_enabled: effect.isEnabled }));
     case 'VolumesChanged': {
       const { names, fields } = effect;
-      return withSlots(now, (slot) =>
-        slot.volume !== null && names.includes(slot.volume.name)
-          ? { ...withFreeSpace(slot, fields.capacityBytes), volume: { ...slot.volume, ...fields } }
-          : slot,
+      return withInstances(now, (instance) =>
+        instance.volume !== null && names.includes(instance.volume.name)
+          ? { ...withFreeSpace(instance, fields.capacityBytes), volume: { ...instance.volume, ...fields } }
+          : instance,
       );
     }
     case 'SetScaled': {
@@ -52,13 +52,15 @@ export function afterAction(now: Observed, action: Action): Observed | null {
       return live === null ? null : { ...now, sets: { ...now.sets, [set]: { ...live, replicas, start } } };
     }
     case 'PodStopped':
-      return withSlots(now, (slot) => (slot.name === effect.name ? { ...slot, pod: null, report: null } : slot));
+      return withInstances(now, (instance) =>
+        instance.name === effect.name ? { ...instance, pod: null, report: null } : instance,
+      );
     case 'LeftServices':
       // No time passes in a forecast, so the pod has already been unready long enough for its clients to move.
-      return withSlots(now, (slot) =>
-        slot.name !== effect.name || slot.pod === null
-          ? slot
-          : { ...slot, pod: { ...slot.pod, isReady: false, readyChangedMs: 0 } },
+      return withInstances(now, (instance) =>
+        instance.name !== effect.name || instance.pod === null
+          ? instance
+          : { ...instance, pod: { ...instance.pod, isReady: false, readyChangedMs: 0 } },
       );
     case 'ClusterGone':
     case 'QuorumRecovered':
@@ -68,36 +70,38 @@ export function afterAction(now: Observed, action: Action): Observed | null {
 }
 
 /**
- * The slot (a StatefulSet ordinal with its pod and volume) after the volume has grown to this capacity. The member
+ * The instance (a StatefulSet ordinal with its pod and volume) after the volume has grown to this capacity. The member
  * reports all added space as free.
  */
-function withFreeSpace(slot: Slot, capacityBytes: number | null = null): Slot {
-  const { volume, report } = slot;
-  if (capacityBytes === null || report?.kind !== 'Answered') return slot;
+function withFreeSpace(instance: ObservedInstance, capacityBytes: number | null = null): ObservedInstance {
+  const { volume, report } = instance;
+  if (capacityBytes === null || report?.kind !== 'Responded') return instance;
   const { disk_free_bytes: free, disk_size_bytes: size } = report.status;
-  if (free === undefined || size === undefined) return slot;
+  if (free === undefined || size === undefined) return instance;
   const moreBytes = capacityBytes - (volume?.capacityBytes ?? 0);
-  return reporting(slot, { disk_free_bytes: free + moreBytes, disk_size_bytes: size + moreBytes });
+  return reporting(instance, { disk_free_bytes: free + moreBytes, disk_size_bytes: size + moreBytes });
 }
 
 /** The observation after a leadership transfer to the member with the ID `leader`. */
 function ledBy(now: Observed, leader: number): Observed {
-  return withSlots(now, (slot) => {
-    if (slot.report?.kind !== 'Answered' || slot.report.status.state !== 'Member') return slot;
-    const { member_id: id, role: before } = slot.report.status;
+  return withInstances(now, (instance) => {
+    if (instance.report?.kind !== 'Responded' || instance.report.status.state !== 'Member') return instance;
+    const { member_id: id, role: before } = instance.report.status;
     const role = id === leader ? 'Leader' : before === 'Leader' ? 'Follower' : before;
-    return reporting(slot, { leader, ...(role === undefined ? {} : { role }) });
+    return reporting(instance, { leader, ...(role === undefined ? {} : { role }) });
   });
 }
 
-/** Overrides these fields in the status that the slot's member reports. A member that does not respond is unchanged. */
-function reporting(slot: Slot, fields: Partial<ApiStatus>): Slot {
-  const { report } = slot;
-  return report?.kind === 'Answered'
-    ? { ...slot, report: { kind: 'Answered', status: { ...report.status, ...fields } } }
-    : slot;
+/**
+ * Overrides these fields in the status that the instance's member reports. A member that does not respond is unchanged.
+ */
+function reporting(instance: ObservedInstance, fields: Partial<ApiStatus>): ObservedInstance {
+  const { report } = instance;
+  return report?.kind === 'Responded'
+    ? { ...instance, report: { kind: 'Responded', status: { ...report.status, ...fields } } }
+    : instance;
 }
 
-function withSlots(now: Observed, change: (slot: Slot) => Slot): Observed {
-  return { ...now, slots: now.slots.map(change) };
+function withInstances(now: Observed, change: (instance: ObservedInstance) => ObservedInstance): Observed {
+  return { ...now, instances: now.instances.map(change) };
 }

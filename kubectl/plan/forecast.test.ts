@@ -7,12 +7,12 @@ import type { RaftClusterStatus } from '../../operator/api/types.ts';
 import {
   clusterOf,
   configurationOf,
-  ledSlots,
+  instanceOf,
+  ledInstances,
   memberOf,
   observedOf,
   podOf,
   settledOf,
-  slotOf,
   votersSet,
 } from '../../operator/observe/testing/healthy.ts';
 import type { Observed } from '../../operator/observe/types.ts';
@@ -40,28 +40,28 @@ test('a cluster that matches its spec needs no steps', () => {
 });
 
 test('members keep reporting that authentication is enabled, including restarted and new members', () => {
-  const slots = ledSlots().map((slot) =>
-    slot.report?.kind === 'Answered'
-      ? { ...slot, report: { ...slot.report, status: { ...slot.report.status, auth_enabled: true } } }
-      : slot,
+  const instances = ledInstances().map((instance) =>
+    instance.report?.kind === 'Responded'
+      ? { ...instance, report: { ...instance.report, status: { ...instance.report.status, auth_enabled: true } } }
+      : instance,
   );
-  assert.deepEqual(reported(of({ authentication: 'Enabled' }, {}, { slots })), ['Done']);
-  assert.deepEqual(reported(of({ authentication: 'Disabled' }, {}, { slots })), ['SetAuthentication db', 'Done']);
+  assert.deepEqual(reported(of({ authentication: 'Enabled' }, {}, { instances })), ['Done']);
+  assert.deepEqual(reported(of({ authentication: 'Disabled' }, {}, { instances })), ['SetAuthentication db', 'Done']);
   const change = { replicas: 5, restartedAt: '2026-01-01T00:00:00Z' };
   assert.deepEqual(
-    reported(of({ ...change, authentication: 'Enabled' }, {}, { slots })),
-    reported(of(change, {}, { slots })),
+    reported(of({ ...change, authentication: 'Enabled' }, {}, { instances })),
+    reported(of(change, {}, { instances })),
   );
 });
 
 test('scaling in during a halted rollout ends with the refusal to restart a healthy member', () => {
   const pod = podOf(2, { templateHash: 'next', isReady: false, phase: 'Pending', waitingReason: 'ImagePullBackOff' });
-  const slots = ledSlots([2, { pod, report: null }]);
+  const instances = ledInstances([2, { pod, report: null }]);
   const predicted = of(
     { replicas: 2, image: 'quorate:typo' },
     { image: 'quorate:typo' },
     {
-      slots,
+      instances,
       configuration: configurationOf(3),
       sets: { Voters: { ...votersSet, templateHash: 'next' }, Readers: null },
     },
@@ -127,12 +127,16 @@ test('a hibernated cluster resumes with its previous members before it scales up
     const { name, id, incarnation } = memberOf(ordinal);
     return { name, memberID: String(id), incarnation, role: 'Follower' as const, ready: false };
   });
-  const slots = [0, 1, 2].map((ordinal) => slotOf(ordinal, { pod: null, report: null }));
-  const sleeping = settledOf({ replicas: 5 }, {}, { slots, configuration: null, configurationError: 'nobody answers' });
+  const instances = [0, 1, 2].map((ordinal) => instanceOf(ordinal, { pod: null, report: null }));
+  const sleeping = settledOf(
+    { replicas: 5 },
+    {},
+    { instances, configuration: null, configurationError: 'nobody answers' },
+  );
   const { Voters } = sleeping.sets;
   const status = { members, hibernation: { replicas: 3, readReplicas: 0 } };
   const result = of({ replicas: 5 }, status, {
-    slots,
+    instances,
     configuration: null,
     configurationError: 'nobody answers',
     sets: { Voters: { ...Voters!, replicas: 0 }, Readers: null },
@@ -147,7 +151,7 @@ test('a new cluster bootstraps once all initial members are running, including w
   for (const spec of [{ replicas: 3 }, { replicas: 3, bootstrap: { restore } }]) {
     const created = observedOf({
       cluster: { ...clusterOf(), spec: raftClusterSpec.parse(spec), status: {} },
-      slots: [],
+      instances: [],
       configuration: null,
       configurationError: 'no member of the cluster responds',
       comparison: { kind: 'Unknown' },
@@ -164,20 +168,24 @@ test('a new cluster bootstraps once all initial members are running, including w
 });
 
 test('an unavailable member is not assumed to come back', () => {
-  const unavailable = slotOf(2, { report: { kind: 'Unreachable', error: 'connection refused' } });
-  const { slots } = settledOf({}, {});
-  const result = of({ restartedAt: '2026-01-02T03:04:05Z' }, {}, { slots: [slots[0]!, slots[1]!, unavailable] });
+  const unavailable = instanceOf(2, { report: { kind: 'Unreachable', error: 'connection refused' } });
+  const { instances } = settledOf({}, {});
+  const result = of(
+    { restartedAt: '2026-01-02T03:04:05Z' },
+    {},
+    { instances: [instances[0]!, instances[1]!, unavailable] },
+  );
   assert.deepEqual(reported(result), ['Waits']);
   assert.match(result.plan.reason, /db-2/);
 });
 
 test('all volumes are expanded when they fill up', () => {
-  const slots = ledSlots().map((slot) => {
-    assert.ok(slot.report?.kind === 'Answered');
+  const instances = ledInstances().map((instance) => {
+    assert.ok(instance.report?.kind === 'Responded');
     const disk = { disk_free_bytes: 2 ** 27, disk_size_bytes: 2 ** 30 };
-    return { ...slot, report: { ...slot.report, status: { ...slot.report.status, ...disk } } };
+    return { ...instance, report: { ...instance.report, status: { ...instance.report.status, ...disk } } };
   });
-  const result = of({ storage: { size: '1Gi', growTo: '8Gi' } }, {}, { slots });
+  const result = of({ storage: { size: '1Gi', growTo: '8Gi' } }, {}, { instances });
   assert.deepEqual(reported(result), [
     'Record db',
     'GrowVolume data-db-0',
@@ -199,15 +207,15 @@ test("the operator's new image is not rolled out outside the maintenance window,
 });
 
 test('the plan shows who can connect if that changes', () => {
-  const slots = ledSlots().map((slot) =>
-    slot.report?.kind === 'Answered'
-      ? { ...slot, report: { ...slot.report, status: { ...slot.report.status, auth_enabled: false } } }
-      : slot,
+  const instances = ledInstances().map((instance) =>
+    instance.report?.kind === 'Responded'
+      ? { ...instance, report: { ...instance.report, status: { ...instance.report.status, auth_enabled: false } } }
+      : instance,
   );
   const linesOf = (spec: RaftClusterSpecInput, hasDefault: boolean): string => {
     const policies = { hasDefault, hasDeclared: false, others: [] };
     const access = { raftUser: null, isExposed: false, policies };
-    return forecastLines('db', of(spec, {}, { slots, access })).join('\n');
+    return forecastLines('db', of(spec, {}, { instances, access })).join('\n');
   };
   assert.match(linesOf({}, true), /^Nothing to do/);
   assert.match(linesOf({}, false), /^Access changes\. Only pods in namespace \w+ can connect.*\nThe cluster then/);
@@ -223,7 +231,7 @@ test('no member starts while backups of the RaftCluster exist', () => {
   const clusters = [{ clusterID: 'ff', from: 'Monday', until: 'Friday' }];
   const existingBackups = { location: locationDigest(clusterOf(spec).spec.backup!), clusters, overlap: false };
   const status = { hasFormed: undefined, clusterID: undefined, existingBackups };
-  const nothing = { sets: { Voters: null, Readers: null }, slots: [], configuration: null };
+  const nothing = { sets: { Voters: null, Readers: null }, instances: [], configuration: null };
   assert.deepEqual(reported(of(spec, status, nothing)), ['Waits']);
 });
 

@@ -12,7 +12,14 @@ import { NEWEST_FORMAT } from '../../node/formats/data-formats.ts';
 import { peerService, podHost, podName, ports, type SetName, volumeName } from '../../operator/api/names.ts';
 import { quantityValue } from '../../operator/api/quantity.ts';
 import { archiveToRestore, snapshotSource } from '../../operator/api/restore.ts';
-import type { MemberReport, Observed, PodView, SetView, Slot, VolumeView } from '../../operator/observe/types.ts';
+import type {
+  MemberReport,
+  Observed,
+  ObservedInstance,
+  PodView,
+  SetView,
+  VolumeView,
+} from '../../operator/observe/types.ts';
 import type { Decision } from '../../operator/plan/decision.ts';
 
 const setNames: readonly SetName[] = ['Voters', 'Readers'];
@@ -25,10 +32,17 @@ const RESTORED = 'restored';
 /** The observation after these automatic changes. Returns the same object if nothing changes. */
 export function settle(before: Observed, decision: Decision): Observed {
   const applied = decision.desired.mayApply && decision.action?.kind !== 'Record' ? apply(before, decision) : before;
-  const slots = setNames.flatMap((set) => slotsOf(applied, set));
-  const withPods = { ...applied, slots, configuration: applied.configuration ?? wokenConfiguration(applied, slots) };
-  const withReports = { ...withPods, slots: slots.map((slot) => ({ ...slot, report: reportOf(withPods, slot) })) };
-  const after = { ...withReports, slots: withPeers(withReports) };
+  const instances = setNames.flatMap((set) => listInstances(applied, set));
+  const withPods = {
+    ...applied,
+    instances,
+    configuration: applied.configuration ?? wokenConfiguration(applied, instances),
+  };
+  const withReports = {
+    ...withPods,
+    instances: instances.map((instance) => ({ ...instance, report: reportOf(withPods, instance) })),
+  };
+  const after = { ...withReports, instances: withPeers(withReports) };
   return JSON.stringify(after) === JSON.stringify(before) ? before : after;
 }
 
@@ -68,9 +82,11 @@ function apply(now: Observed, { desired }: Decision): Observed {
       isTerminating: false,
     };
   };
-  const slots = now.slots.map((slot) => {
-    const roleLabel = desired.roleLabels[slot.name];
-    return slot.pod === null || roleLabel === undefined ? slot : { ...slot, pod: { ...slot.pod, roleLabel } };
+  const instances = now.instances.map((instance) => {
+    const roleLabel = desired.roleLabels[instance.name];
+    return instance.pod === null || roleLabel === undefined
+      ? instance
+      : { ...instance, pod: { ...instance.pod, roleLabel } };
   });
   const { minAvailable } = desired;
   // Nothing fails in a forecast, so a voter can be evicted as soon as the others are back.
@@ -83,26 +99,26 @@ function apply(now: Observed, { desired }: Decision): Observed {
     hasDeclared: now.cluster.spec.networkPolicy !== undefined,
   };
   const access = { ...now.access, policies };
-  return { ...now, slots, pdb, restorer, access, sets: { Voters: setOf('Voters'), Readers: setOf('Readers') } };
+  return { ...now, instances, pdb, restorer, access, sets: { Voters: setOf('Voters'), Readers: setOf('Readers') } };
 }
 
 /**
- * The slots of a StatefulSet. A slot is an ordinal with its pod and volume. An ordinal that the StatefulSet no longer
- * includes keeps its slot as long as its volume exists.
+ * The instances of a StatefulSet. An instance is an ordinal with its pod and volume. An ordinal that the StatefulSet no
+ * longer includes keeps its instance as long as its volume exists.
  */
-function slotsOf(now: Observed, set: SetName): Slot[] {
+function listInstances(now: Observed, set: SetName): ObservedInstance[] {
   const live = now.sets[set];
-  const known = now.slots.filter((slot) => slot.set === set);
+  const known = now.instances.filter((instance) => instance.set === set);
   const asked = live === null ? [] : Array.from({ length: live.replicas }, (_, index) => live.start + index);
   const ordinals = [...new Set([...known.map(({ ordinal }) => ordinal), ...asked])].sort((a, b) => a - b);
-  return ordinals.flatMap((ordinal): Slot[] => {
-    const slot = known.find((one) => one.ordinal === ordinal) ?? emptySlot(now, set, ordinal);
+  return ordinals.flatMap((ordinal): ObservedInstance[] => {
+    const instance = known.find((one) => one.ordinal === ordinal) ?? emptyInstance(now, set, ordinal);
     const isAsked = asked.includes(ordinal);
-    const isGone = slot.volume?.isTerminating === true && (slot.pod === null || !isAsked);
-    const volume = isGone ? null : slot.volume;
-    if (!isAsked) return volume === null ? [] : [{ ...slot, pod: null, report: null, volume }];
-    const pod = slot.pod === null ? newPod(now, set, slot.name) : rested(slot.pod, now);
-    return [{ ...slot, pod, volume: volume ?? newVolume(now, slot.name) }];
+    const isGone = instance.volume?.isTerminating === true && (instance.pod === null || !isAsked);
+    const volume = isGone ? null : instance.volume;
+    if (!isAsked) return volume === null ? [] : [{ ...instance, pod: null, report: null, volume }];
+    const pod = instance.pod === null ? newPod(now, set, instance.name) : rested(instance.pod, now);
+    return [{ ...instance, pod, volume: volume ?? newVolume(now, instance.name) }];
   });
 }
 
@@ -115,20 +131,20 @@ function rested(pod: PodView, { nowMs }: Observed): PodView {
  * The Raft membership of a cluster that resumes from hibernation (`replicas: 0`). The members keep their identities,
  * which are recorded in the RaftCluster's status and on their volumes.
  */
-function wokenConfiguration({ cluster }: Observed, slots: readonly Slot[]): ApiCluster | null {
+function wokenConfiguration({ cluster }: Observed, instances: readonly ObservedInstance[]): ApiCluster | null {
   const { hasFormed, hibernation, clusterID, members = [] } = cluster.status;
-  const isBack = slots.some(({ pod }) => pod !== null) && slots.every(({ report }) => report === null);
+  const isBack = instances.some(({ pod }) => pod !== null) && instances.every(({ report }) => report === null);
   if (hasFormed !== true || hibernation === undefined || clusterID === undefined || !isBack) return null;
   const known = members.flatMap(({ name, memberID, incarnation, role }): ApiMember[] => {
-    const slot = slots.find((one) => one.name === name);
-    if (slot === undefined || memberID === undefined || incarnation === undefined || role === 'None') return [];
+    const instance = instances.find((one) => one.name === name);
+    if (instance === undefined || memberID === undefined || incarnation === undefined || role === 'None') return [];
     const voterOrLearner = role === 'Learner' ? 'Learner' : 'Voter';
-    return [{ id: Number(memberID), name, peer_address: slot.peerAddress, incarnation, role: voterOrLearner }];
+    return [{ id: Number(memberID), name, peer_address: instance.peerAddress, incarnation, role: voterOrLearner }];
   });
   return { cluster_id: clusterID, config_index: 1, members: known };
 }
 
-function emptySlot({ cluster }: Observed, set: SetName, ordinal: number): Slot {
+function emptyInstance({ cluster }: Observed, set: SetName, ordinal: number): ObservedInstance {
   const { name: clusterName, namespace } = cluster.metadata;
   const name = podName(clusterName, set, ordinal);
   const peerAddress = `${podHost(peerService(cluster), namespace, name)}:${ports.peer}`;
@@ -195,41 +211,41 @@ function newVolume({ cluster }: Observed, pod: string): VolumeView {
   };
 }
 
-function reportOf(now: Observed, slot: Slot): MemberReport | null {
-  const { pod, volume, report } = slot;
+function reportOf(now: Observed, instance: ObservedInstance): MemberReport | null {
+  const { pod, volume, report } = instance;
   if (pod === null || volume === null) return null;
   // A member that is currently unreachable stays unreachable, because the cause is unknown.
   if (report?.kind === 'Unreachable') return report;
   if (report === null && (!pod.uid.startsWith('new ') || pod.phase === 'Pending')) return null;
   const reported = report?.status;
-  const incarnation = reported?.incarnation ?? volume.incarnation ?? `new ${slot.name}`;
+  const incarnation = reported?.incarnation ?? volume.incarnation ?? `new ${instance.name}`;
   const { configuration } = now;
   const member = configuration?.members.find((one) => one.incarnation === incarnation);
   const isParkedForGood = reported?.state === 'Parked' && reported.reason !== 'NoData';
   if (isParkedForGood || (configuration === null && report !== null)) return report;
   if (member !== undefined && configuration !== null)
-    return responded(asMember(slot, reported, member, now, configuration.cluster_id));
-  if (volume.clusterId !== null) return responded(parked(slot, reported, incarnation, 'Removed', volume.clusterId));
-  return responded(parked(slot, reported, incarnation, 'NoData'));
+    return responded(asMember(instance, reported, member, now, configuration.cluster_id));
+  if (volume.clusterId !== null) return responded(parked(instance, reported, incarnation, 'Removed', volume.clusterId));
+  return responded(parked(instance, reported, incarnation, 'NoData'));
 }
 
 function responded(status: ApiStatus): MemberReport {
-  return { kind: 'Answered', status };
+  return { kind: 'Responded', status };
 }
 
 function parked(
-  slot: Slot,
+  instance: ObservedInstance,
   reported: ApiStatus | undefined,
   incarnation: string,
   reason: 'NoData' | 'Removed',
   clusterId?: string,
 ): ApiStatus {
   const cluster = clusterId === undefined ? {} : { cluster_id: clusterId };
-  return { ...identityOf(slot, reported, incarnation), state: 'Parked', reason, ...cluster };
+  return { ...identityOf(instance, reported, incarnation), state: 'Parked', reason, ...cluster };
 }
 
 function asMember(
-  slot: Slot,
+  instance: ObservedInstance,
   reported: ApiStatus | undefined,
   member: ApiMember,
   now: Observed,
@@ -237,11 +253,13 @@ function asMember(
 ): ApiStatus {
   // Assume that a joining member has caught up as soon as the operator has marked its volume with its member ID.
   const isIn =
-    reported?.state === 'Member' || slot.volume?.memberId === member.id || now.cluster.status.founding !== undefined;
+    reported?.state === 'Member' ||
+    instance.volume?.memberId === member.id ||
+    now.cluster.status.founding !== undefined;
   const { leader, term, lastIndex } = leaderOf(now);
-  if (!isIn) return { ...identityOf(slot, reported, member.incarnation), state: 'Parked', reason: 'NoData' };
+  if (!isIn) return { ...identityOf(instance, reported, member.incarnation), state: 'Parked', reason: 'NoData' };
   return {
-    ...identityOf(slot, reported, member.incarnation),
+    ...identityOf(instance, reported, member.incarnation),
     state: 'Member',
     cluster_id,
     member_id: member.id,
@@ -255,8 +273,8 @@ function asMember(
   };
 }
 
-function anyMemberOf({ slots }: Observed): ApiStatus | undefined {
-  const reported = slots.flatMap(({ report }) => (report?.kind === 'Answered' ? [report.status] : []));
+function anyMemberOf({ instances }: Observed): ApiStatus | undefined {
+  const reported = instances.flatMap(({ report }) => (report?.kind === 'Responded' ? [report.status] : []));
   return reported.find(({ state }) => state === 'Member');
 }
 
@@ -278,23 +296,23 @@ function storeOf(
   };
 }
 
-function identityOf(slot: Slot, reported: ApiStatus | undefined, incarnation: string) {
+function identityOf(instance: ObservedInstance, reported: ApiStatus | undefined, incarnation: string) {
   return {
-    name: slot.name,
+    name: instance.name,
     incarnation,
-    peer_address: slot.peerAddress,
+    peer_address: instance.peerAddress,
     client_url: reported?.client_url ?? '',
     version: reported?.version ?? '',
     format: reported?.format ?? NEWEST_FORMAT,
     uptime_seconds: reported?.uptime_seconds ?? 0,
     quorum_critical: false,
-    ...diskOf(slot, reported),
+    ...diskOf(instance, reported),
   };
 }
 
 /** The disk usage that the member reports, if any. A new member's disk is empty. */
 function diskOf(
-  { volume }: Slot,
+  { volume }: ObservedInstance,
   reported: ApiStatus | undefined,
 ): Pick<ApiStatus, 'disk_free_bytes' | 'disk_size_bytes'> {
   const bytes = volume?.capacityBytes ?? 0;
@@ -303,8 +321,8 @@ function diskOf(
 }
 
 /** The leader, if known. In a cluster that has just bootstrapped or resumed, it is the first voter. */
-function leaderOf({ slots, configuration }: Observed): { leader: number; term: number; lastIndex: number } {
-  const statuses = slots.flatMap(({ report }) => (report?.kind === 'Answered' ? [report.status] : []));
+function leaderOf({ instances, configuration }: Observed): { leader: number; term: number; lastIndex: number } {
+  const statuses = instances.flatMap(({ report }) => (report?.kind === 'Responded' ? [report.status] : []));
   const leader = statuses.find(({ role, state }) => role === 'Leader' && state === 'Member');
   const first = configuration?.members.find(({ role }) => role === 'Voter')?.id ?? 0;
   const { member_id = first, term = 1, last_index: lastIndex = 1 } = leader ?? {};
@@ -315,12 +333,12 @@ function leaderOf({ slots, configuration }: Observed): { leader: number; term: n
  * Updates the leader's status to show every responding follower as caught up. The progress that the leader reports for
  * other members is unchanged.
  */
-function withPeers(now: Observed): readonly Slot[] {
-  const statuses = now.slots.flatMap(({ report }) => (report?.kind === 'Answered' ? [report.status] : []));
+function withPeers(now: Observed): readonly ObservedInstance[] {
+  const statuses = now.instances.flatMap(({ report }) => (report?.kind === 'Responded' ? [report.status] : []));
   const following = statuses.filter(({ state, role }) => state === 'Member' && role !== 'Leader');
-  return now.slots.map((slot) => {
-    const { report } = slot;
-    if (report?.kind !== 'Answered' || report.status.role !== 'Leader') return slot;
+  return now.instances.map((instance) => {
+    const { report } = instance;
+    if (report?.kind !== 'Responded' || report.status.role !== 'Leader') return instance;
     const { status } = report;
     const known = (status.peers ?? []).filter(({ id }) =>
       now.configuration?.members.some((member) => member.id === id),
@@ -333,6 +351,6 @@ function withPeers(now: Observed): readonly Slot[] {
       round_trip_ms: null,
     }));
     const others = known.filter(({ id }) => !peers.some((peer) => peer.id === id));
-    return { ...slot, report: responded({ ...status, peers: [...peers, ...others] }) };
+    return { ...instance, report: responded({ ...status, peers: [...peers, ...others] }) };
   });
 }

@@ -24,7 +24,7 @@ export function predictClaims(situation: Situation, targets: readonly Instance[]
   const capacities = new Map(memberCapacities(view));
   const isKnown = storage.kind !== 'NotKnown';
   let unused = (isKnown ? storage.volumes : null) ?? [];
-  let placements = view.observed.slots.map(placementOf);
+  let placements = view.observed.instances.map(placementOf);
   return targets.map((instance) => {
     const { name } = instance;
     const volume = predictVolume(situation, instance, unused, placements);

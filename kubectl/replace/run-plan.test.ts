@@ -43,7 +43,7 @@ test('an interruption during an observation prevents the next write', async () =
 test('after a write with an unknown outcome, no other member is touched', async () => {
   const spec = { replicas: 5 };
   const send = () => Promise.reject(new KubeError('Timeout', 'no response'));
-  const { writes } = await runThrough(['db-1', 'db-2'], [{ spec }, { spec, slots: { 2: down(2) } }], { send });
+  const { writes } = await runThrough(['db-1', 'db-2'], [{ spec }, { spec, instances: { 2: down(2) } }], { send });
   assert.deepEqual(writes, ['DeleteClaim db-1']);
 });
 
@@ -62,7 +62,7 @@ test('a transient error is retried until the timeout, any other stops the run, a
 });
 
 test('each member gets the full timeout', async () => {
-  const first = { slots: { 1: claim(1, { uid: 'new' }) } };
+  const first = { instances: { 1: claim(1, { uid: 'new' }) } };
   const { replaced, seconds } = await runThrough(['db-1', 'db-2'], [{}, {}, first]);
   assert.deepEqual([replaced, seconds], [['db-1'], 2 + TIMEOUT_S]);
 });
@@ -71,7 +71,7 @@ test("a run without members waits for a voter's volume, and shows each cause onc
   const spec = { storage: { storageClassName: 'standard' } };
   const settled = { spec, template: { className: 'standard' } };
   const plan = { action: 'Wait', subject: '', reason: 'no volume', blockers: [], since: '' };
-  const stuck = { ...settled, status: { plan }, slots: { 1: unbound(1, 'standard') } };
+  const stuck = { ...settled, status: { plan }, instances: { 1: unbound(1, 'standard') } };
   const stopped = await runThrough([], [stuck]);
   assert.deepEqual([stopped.end.kind, stopped.successor?.name, stopped.writes], ['Stopped', 'db-1', []]);
   assert.deepEqual(

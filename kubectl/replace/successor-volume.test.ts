@@ -38,7 +38,7 @@ function situation(volumes: Stored<PersistentVolume>[], scheduling = {}, volumeB
     provisioner: 'kubernetes.io/no-provisioner',
     volumeBindingMode,
   };
-  const slots = [0, 1, 2].map((ordinal) => {
+  const instances = [0, 1, 2].map((ordinal) => {
     const pod = podOf(ordinal);
     const placed = { ...pod, node: { ...pod.node!, name: `node-${ordinal}` } };
     return { ...claim(ordinal, ordinal === 1 ? { diskName: 'own' } : {}), pod: placed };
@@ -52,7 +52,7 @@ function situation(volumes: Stored<PersistentVolume>[], scheduling = {}, volumeB
     volumes,
     topology,
   } as const;
-  return situationOf({ spec: { scheduling }, slots, storage } satisfies Changes);
+  return situationOf({ spec: { scheduling }, instances, storage } satisfies Changes);
 }
 
 function predict(given: ReturnType<typeof situation>, ...targets: string[]): string[] {

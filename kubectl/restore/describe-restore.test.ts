@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { locationDigest } from '../../operator/api/backup.ts';
 import { decide } from '../../operator/decide/decide.ts';
-import { clusterId, ledSlots } from '../../operator/observe/testing/healthy.ts';
+import { clusterId, ledInstances } from '../../operator/observe/testing/healthy.ts';
 import { request, requestedView, type Scene } from '../../operator/procedures/restore/testing/requested.ts';
 import { statusOf } from '../../operator/status/status-of.ts';
 import { describeRequest, findRefusal, findStall, listWaits, makeRequest, undoArguments } from './describe-restore.ts';
@@ -29,8 +29,11 @@ test('without a quorum, the command offers the data of a survivor first, and nee
   const view = requestedView({ observed: { configuration: null } });
   assert.match(findRefusal(view, request)!, /no quorum.*db-0 still responds.*--serializable.*--skip-last-backup/s);
   assert.equal(findRefusal(view, { ...request, skipsLastBackup: true }), null);
-  const slots = ledSlots().map((slot) => ({ ...slot, report: null }));
-  assert.doesNotMatch(findRefusal(requestedView({ observed: { configuration: null, slots } }), request)!, /responds/);
+  const instances = ledInstances().map((instance) => ({ ...instance, report: null }));
+  assert.doesNotMatch(
+    findRefusal(requestedView({ observed: { configuration: null, instances } }), request)!,
+    /responds/,
+  );
 });
 
 test('a running restore is not replaced', () => {
@@ -49,7 +52,7 @@ test('the summary says what is lost, and promises an undo only with a last backu
 test('the failure of an earlier target does not end the command that requests another one', () => {
   const status = { hasFormed: undefined, clusterID: undefined };
   const restorer = { kind: 'Failed', problem: 'no archived log covers it' } as const;
-  const observed = { slots: [], configuration: null, sets: { Voters: null, Readers: null }, restorer };
+  const observed = { instances: [], configuration: null, sets: { Voters: null, Readers: null }, restorer };
   const source = { clusterID: clusterId, revision: 5 };
   const restore = { request: 'earlier', step: 'Bootstrapping', since: '', source } as const;
   const stallAfter = (change: Scene['request']) => {

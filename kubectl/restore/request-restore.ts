@@ -9,7 +9,7 @@ import { UserError } from '../../platform/text/user-error.ts';
 import { isTransient } from '../access/transient-errors.ts';
 
 /** At one poll per second, this outlasts a failover of the operator. */
-const MAX_UNANSWERED_POLLS = 90;
+const MAX_FAILED_POLLS = 90;
 
 /**
  * Yields the status of the request at each poll. It withdraws a request that gets no response, which would otherwise
@@ -32,7 +32,7 @@ export async function* requestRestore(
       { uid },
     );
   await annotate(annotation);
-  for (let unanswered = 0; unanswered < MAX_UNANSWERED_POLLS;) {
+  for (let unanswered = 0; unanswered < MAX_FAILED_POLLS;) {
     await pause();
     const object = await api.get(raftClusterKind, { namespace, name }).catch((error: unknown) => {
       if (!isTransient(error)) throw error;

@@ -34,7 +34,7 @@ export function memberViews(
   const newest = Math.max(0, ...[...reports.values()].map((report) => lastIndexOf(report)));
   return members.map((member) => {
     const report = reports.get(member.name);
-    const reported = report?.kind === 'Answered' ? report.status : null;
+    const reported = report?.kind === 'Responded' ? report.status : null;
     return {
       name: member.name,
       role: (reported?.state === 'Member' ? reported.role : undefined) ?? member.role,
@@ -57,7 +57,7 @@ const UNREACHABLE_AFTER_MS = 10_000;
  */
 export function outsideViews(cluster: string, reports: ReadonlyMap<string, MemberReport>): MemberView[] {
   const leader = [...reports.values()]
-    .flatMap((report) => (report.kind === 'Answered' ? [report.status] : []))
+    .flatMap((report) => (report.kind === 'Responded' ? [report.status] : []))
     .find(({ state, role }) => state === 'Member' && role === 'Leader');
   const { members = [], peers = [], last_index: lastIndex = 0 } = leader ?? {};
   return members
@@ -94,12 +94,12 @@ export function memberTable(views: readonly MemberView[]): string[] {
 }
 
 function lastIndexOf(report: MemberReport): number {
-  return report.kind === 'Answered' ? (report.status.commit ?? 0) : 0;
+  return report.kind === 'Responded' ? (report.status.commit ?? 0) : 0;
 }
 
 function stateOf({ ready, reason, lostSince }: MemberStatus, report: MemberReport | undefined, nowMs: number): string {
   const since = lostSince === undefined ? '' : ` for ${formatAge(nowMs - Date.parse(lostSince))}`;
-  if (report?.kind === 'Answered' && report.status.state === 'Parked') return parked(report.status);
+  if (report?.kind === 'Responded' && report.status.state === 'Parked') return parked(report.status);
   if (ready) return report?.kind === 'Unreachable' ? `ready, but does not answer: ${report.error}` : 'ready';
   if (report?.kind === 'Unreachable' && report.isOpening === true) return `opens its data${since}`;
   return `${reason ?? 'not ready'}${since}`;

@@ -7,14 +7,14 @@ import { decide } from '../../operator/decide/decide.ts';
 import { classifyUnschedulable } from '../../operator/observe/pods/pod-causes.ts';
 import {
   clusterOf,
-  ledSlots,
+  ledInstances,
   memberOf,
   peerOf,
   reportedStatusOf,
   settledOf,
   startMs,
 } from '../../operator/observe/testing/healthy.ts';
-import type { Observed, PodView, Slot, VolumeView } from '../../operator/observe/types.ts';
+import type { Observed, ObservedInstance, PodView, VolumeView } from '../../operator/observe/types.ts';
 import { statusOf } from '../../operator/status/status-of.ts';
 import { viewOf } from '../../operator/view/cluster-view.ts';
 import { formatAge, parseSeconds } from '../duration.ts';
@@ -26,7 +26,7 @@ import { memberTable, memberViews, outsideViews } from './member-table.ts';
  * healthy cluster.
  */
 function seen(isImageThere: boolean): Observed {
-  const [leader, follower, last] = ledSlots() as [Slot, Slot, Slot];
+  const [leader, follower, last] = ledInstances() as [ObservedInstance, ObservedInstance, ObservedInstance];
   const starting = {
     isReady: false,
     phase: 'Pending',
@@ -34,9 +34,11 @@ function seen(isImageThere: boolean): Observed {
     templateHash: 'next',
   } as const;
   const broken = { ...last.pod!, ...starting };
-  const slots = isImageThere ? [leader, follower, last] : [leader, follower, { ...last, pod: broken, report: null }];
+  const instances = isImageThere
+    ? [leader, follower, last]
+    : [leader, follower, { ...last, pod: broken, report: null }];
   const hash = isImageThere ? 'now' : 'next';
-  const { sets, ...settled } = settledOf({}, {}, { slots, templateHashes: { Voters: hash, Readers: hash } });
+  const { sets, ...settled } = settledOf({}, {}, { instances, templateHashes: { Voters: hash, Readers: hash } });
   let observed: Observed = { ...settled, sets: { ...sets, Voters: { ...sets.Voters!, templateHash: hash } } };
   for (const minutes of [0, 1, 4]) {
     observed = { ...observed, nowMs: startMs + minutes * 60_000 };
@@ -54,10 +56,10 @@ test('the status of a healthy cluster is one line', () => {
 });
 
 test('the status shows the cause first, as documented', () => {
-  const { cluster, slots, nowMs } = seen(false);
+  const { cluster, instances, nowMs } = seen(false);
   const reports = new Map(
-    slots.flatMap(({ name, report }) => {
-      if (report?.kind !== 'Answered') return [];
+    instances.flatMap(({ name, report }) => {
+      if (report?.kind !== 'Responded') return [];
       return [[name, { ...report, status: { ...report.status, commit: 9, applied: 9 } }] as const];
     }),
   );
@@ -76,15 +78,15 @@ function linesWith(
   minutes: number,
 ): string[] {
   const healthy = seen(true);
-  const slots = healthy.slots.map((slot) => ({
-    ...slot,
-    pod: { ...slot.pod!, isReady: false, ...problem },
-    volume: { ...slot.volume!, ...volume },
+  const instances = healthy.instances.map((instance) => ({
+    ...instance,
+    pod: { ...instance.pod!, isReady: false, ...problem },
+    volume: { ...instance.volume!, ...volume },
     report: null,
   }));
   const { image, target } = healthy.cluster.status;
   const cluster = hasFormed ? healthy.cluster : { ...healthy.cluster, status: { image: image!, target: target! } };
-  let observed: Observed = { ...healthy, cluster, slots, configuration: null, comparison: { kind: 'Unknown' } };
+  let observed: Observed = { ...healthy, cluster, instances, configuration: null, comparison: { kind: 'Unknown' } };
   for (const nowMs of [healthy.nowMs, healthy.nowMs + minutes * 60_000]) {
     const view = viewOf({ ...observed, nowMs });
     observed = { ...view.observed, cluster: { ...cluster, status: statusOf(view, decide(view), view.status) } };
@@ -94,12 +96,12 @@ function linesWith(
 
 test('a cluster is reported as open only while it is', () => {
   const isMentioned = (observed: Observed, reports: Partial<ApiStatus>) => {
-    const slots = observed.slots.map((slot) =>
-      slot.report?.kind === 'Answered'
-        ? { ...slot, report: { ...slot.report, status: { ...slot.report.status, ...reports } } }
-        : slot,
+    const instances = observed.instances.map((instance) =>
+      instance.report?.kind === 'Responded'
+        ? { ...instance, report: { ...instance.report, status: { ...instance.report.status, ...reports } } }
+        : instance,
     );
-    const view = viewOf({ ...observed, slots, access: { ...observed.access, policies: null } });
+    const view = viewOf({ ...observed, instances, access: { ...observed.access, policies: null } });
     const status = statusOf(view, decide(view), view.status);
     return clusterLines({ ...observed.cluster, status }, observed.nowMs).some((line) => /has full access/.test(line));
   };
@@ -164,7 +166,7 @@ test("the table shows each member's role, term and lag, and the operator's view 
   ];
   const status = reportedStatusOf(0, { commit: 10, applied: 7 });
   const reports = new Map([
-    ['db-0', { kind: 'Answered', status } as const],
+    ['db-0', { kind: 'Responded', status } as const],
     ['db-1', { kind: 'Unreachable', error: 'refused' } as const],
   ]);
   const views = memberViews(members, reports, startMs + 600_000);
@@ -184,7 +186,7 @@ test('members that the operator does not manage are listed with their lag, as do
     peers: [peerOf(8)],
   });
   const tableOf = (reported: ApiStatus): string => {
-    const reports = new Map([['db-0', { kind: 'Answered', status: reported } as const]]);
+    const reports = new Map([['db-0', { kind: 'Responded', status: reported } as const]]);
     const members: MemberStatus[] = [{ name: 'db-0', role: 'Leader', ready: true, node: 'node-0' }];
     const views = [...memberViews(members, reports, startMs), ...outsideViews('db', reports)];
     return memberTable(views)
@@ -205,7 +207,7 @@ test('the lag of an external member is unknown until the leader has reached it',
   ] as const;
   for (const [state, match, lag] of cases) {
     const status = reportedStatusOf(0, { last_index: 9000, members, peers: [{ ...peerOf(8), state, match }] });
-    const reports = new Map([['db-0', { kind: 'Answered', status } as const]]);
+    const reports = new Map([['db-0', { kind: 'Responded', status } as const]]);
     assert.equal(outsideViews('db', reports)[0]?.lag, lag, `${state} at ${match}`);
   }
 });

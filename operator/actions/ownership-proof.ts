@@ -1,6 +1,6 @@
 /**
  * The rule of all controllers: a write to an existing object needs proof that the object belongs to the RaftCluster,
- * RaftBackup or RaftUser. A matching name is no proof. Claims have stricter rules, in decide/volumes/. Pure.
+ * RaftBackup or RaftUser. A matching name is no proof. Claims have stricter rules, in procedures/volumes/. Pure.
  */
 import { labels } from '../api/names.ts';
 import { kind as clusterKindName } from '../api/types.ts';

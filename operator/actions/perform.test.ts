@@ -53,7 +53,7 @@ test('an eviction refused by a PodDisruptionBudget is reported as refused', asyn
 for (const [what, action] of [
   ['are stopped', { kind: 'ScaleSet', set: 'Voters', replicas: 0, start: 0, resourceVersion: '4' }],
   ['go with their RaftCluster', { kind: 'RemoveFinalizer', toProtect: [], podsStay: false }],
-  ['go with their namespace', { kind: 'LetStop', slots: ['db-0', 'db-1', 'db-2'] }],
+  ['go with their namespace', { kind: 'LetStop', instances: ['db-0', 'db-1', 'db-2'] }],
 ] as const) {
   test(`members that ${what} are notified first, and an unresponsive one does not block the action`, async () => {
     const { api, calls, run } = setUp(
@@ -63,7 +63,9 @@ for (const [what, action] of [
           if (name === 'db-1') throw new QuorateError('unreachable', 'db-1 is away');
         },
       },
-      observedCluster({ slots: observedCluster().slots.map((slot) => ({ ...slot, pod: podOf(slot.ordinal) })) }),
+      observedCluster({
+        instances: observedCluster().instances.map((instance) => ({ ...instance, pod: podOf(instance.ordinal) })),
+      }),
     );
     api.put('StatefulSet', { metadata: { name: 'db', uid: 'set-uid', resourceVersion: '4' } });
     api.put('RaftCluster', { metadata: { name: 'db', uid: 'cluster-uid', resourceVersion: '7' } });
@@ -167,7 +169,7 @@ test('all initial members get the same bootstrap record, and an unreachable one 
       if (name === 'db-1') throw new QuorateError('unreachable', 'db-1 is away');
     },
   });
-  await assert.rejects(run({ kind: 'Bootstrap', record, slots: ['db-0', 'db-1', 'db-2'] }), /db-1 is away/);
+  await assert.rejects(run({ kind: 'Bootstrap', record, instances: ['db-0', 'db-1', 'db-2'] }), /db-1 is away/);
   assert.deepEqual(
     calls.map(([, name, sent]) => [name, sent]),
     [
@@ -188,7 +190,7 @@ test('the first initial member reports the snapshot checksum, which is sent to t
     },
   });
   const record = { cluster_id: clusterId, founders: [], snapshot_path: '/restore/snapshot' };
-  assert.deepEqual(await run({ kind: 'Bootstrap', record, slots: ['db-0', 'db-1', 'db-2'] }), { kind: 'Done' });
+  assert.deepEqual(await run({ kind: 'Bootstrap', record, instances: ['db-0', 'db-1', 'db-2'] }), { kind: 'Done' });
   assert.deepEqual(reported, [
     ['db-0', undefined],
     ['db-1', 'ab'],
@@ -197,10 +199,10 @@ test('the first initial member reports the snapshot checksum, which is sent to t
 });
 
 test('only running members that respond are told to stop', async () => {
-  const [first, second, third] = observedCluster().slots;
-  const slots = [{ ...first!, pod: podOf(0) }, { ...second!, pod: podOf(1), report: null }, third!];
+  const [first, second, third] = observedCluster().instances;
+  const instances = [{ ...first!, pod: podOf(0) }, { ...second!, pod: podOf(1), report: null }, third!];
   const silent = { ...third!, pod: podOf(3), report: { kind: 'Unreachable', error: 'refused' } } as const;
-  const { calls, run } = setUp({}, observedCluster({ slots: [...slots, silent] }));
+  const { calls, run } = setUp({}, observedCluster({ instances: [...instances, silent] }));
   await run({ kind: 'ScaleSet', set: 'Voters', replicas: 0, start: 0, resourceVersion: '4' });
   assert.deepEqual(calls, [['stopTogether', 'db-0']]);
 });

@@ -66,7 +66,7 @@ async function attempt(
     case 'AddLearner':
       deadline.check('add a member');
       await members.addMember(reachableMembers(observed), {
-        name: action.slot,
+        name: action.instance,
         peer_address: action.peerAddress,
         incarnation: action.incarnation,
         expected_config_index: action.expectedConfigIndex,
@@ -74,7 +74,7 @@ async function attempt(
       return;
     case 'Join':
       deadline.check('tell a member to join');
-      await members.join(action.slot, action.record);
+      await members.join(action.instance, action.record);
       return;
     case 'Promote':
       deadline.check('promote a member');
@@ -143,16 +143,16 @@ async function attempt(
     }
     case 'RecoverQuorum':
       deadline.check('recover the quorum');
-      await members.recover(action.slot, { cluster_id: action.clusterId, nonce: action.nonce });
+      await members.recover(action.instance, { cluster_id: action.clusterId, nonce: action.nonce });
       return;
     case 'DisposeVolume':
       return disposeVolume(action, observed, context);
     case 'LetStop':
-      await letStop(action.slots, context);
+      await announceStop(action.instances, context);
       return;
     case 'LeaveServices':
       deadline.check('remove a member from the Services');
-      await members.leaveServices(action.slot);
+      await members.leaveServices(action.instance);
       return;
     case 'AddFinalizer':
       return setFinalizers(observed, context, (present) => [...present.filter(isOther), finalizer]);
@@ -177,7 +177,7 @@ async function scaleSet(
   observed: Observed,
   context: ActionContext,
 ): Promise<undefined> {
-  if (set === 'Voters' && replicas === 0) await letStop(running(observed), context);
+  if (set === 'Voters' && replicas === 0) await announceStop(running(observed), context);
   const { namespace, name } = observed.cluster.metadata;
   await context.api.patch(
     statefulSetKind,
@@ -206,7 +206,7 @@ async function removeFinalizer(
   // Kubernetes deletes the StatefulSets with the RaftCluster, so first tell the members that all of them are
   // stopping. Orphaned pods keep running and are not notified. If a drain stops an orphaned member later, that
   // member must still delay its shutdown until the others have a quorum without it.
-  if (!action.podsStay) await letStop(running(observed), context);
+  if (!action.podsStay) await announceStop(running(observed), context);
   return setFinalizers(observed, context, (present) => present.filter(isOther));
 }
 
@@ -215,13 +215,13 @@ async function removeFinalizer(
  * depends on it, so without the notification the last members would wait for the others to return. This is best effort:
  * a member that misses the notification waits only for a bounded time.
  */
-async function letStop(slots: readonly string[], { members, deadline }: ActionContext): Promise<void> {
+async function announceStop(instances: readonly string[], { members, deadline }: ActionContext): Promise<void> {
   deadline.check('let the members stop together');
-  await Promise.allSettled(slots.map(async (name) => members.stopTogether(name)));
+  await Promise.allSettled(instances.map(async (name) => members.stopTogether(name)));
 }
 
-function running({ slots }: Observed): readonly string[] {
-  return slots.filter(({ pod, report }) => pod !== null && report?.kind === 'Answered').map(({ name }) => name);
+function running({ instances }: Observed): readonly string[] {
+  return instances.filter(({ pod, report }) => pod !== null && report?.kind === 'Responded').map(({ name }) => name);
 }
 
 /**
@@ -232,17 +232,17 @@ async function bootstrap(
   action: Extract<Action, { kind: 'Bootstrap' }>,
   { members, deadline }: ActionContext,
 ): Promise<undefined> {
-  const sendRecord = (slot: string, record: ApiBootstrap): Promise<ApiBootstrap> => {
+  const sendRecord = (instance: string, record: ApiBootstrap): Promise<ApiBootstrap> => {
     deadline.check('bootstrap the cluster');
-    return members.bootstrap(slot, record);
+    return members.bootstrap(instance, record);
   };
-  let { record, slots } = action;
-  const [first] = slots;
+  let { record, instances } = action;
+  const [first] = instances;
   if (first !== undefined && record.snapshot_path !== undefined && record.snapshot_sha256 === undefined) {
     record = await sendRecord(first, record);
-    slots = slots.slice(1);
+    instances = instances.slice(1);
   }
-  const responses = await Promise.allSettled(slots.map(async (slot) => sendRecord(slot, record)));
+  const responses = await Promise.allSettled(instances.map(async (instance) => sendRecord(instance, record)));
   for (const response of responses) if (response.status === 'rejected') throw response.reason;
 }
 

@@ -4,7 +4,7 @@ import { annotations, argoCdProtection, labels } from '../api/names.ts';
 import { KubeError } from '../kube/errors.ts';
 import { serviceKind } from '../kube/kinds.ts';
 import type { KubeObject, Stored } from '../kube/types.ts';
-import { clusterOf, observedOf, podOf, slotOf } from '../observe/testing/healthy.ts';
+import { clusterOf, instanceOf, observedOf, podOf } from '../observe/testing/healthy.ts';
 import { childMeta } from '../resources/child-meta.ts';
 import { childWrites } from './children.ts';
 import { leaseDeadlineOf } from './lease-deadline.ts';
@@ -138,7 +138,7 @@ test('a pod gets a role label only if its role is known, differs, and the pod is
     podOf(4, { roleLabel: null, deletionDueMs: 1 }),
     null,
   ];
-  const observed = observedOf({ slots: pods.map((pod, ordinal) => slotOf(ordinal, { pod })) });
+  const observed = observedOf({ instances: pods.map((pod, ordinal) => instanceOf(ordinal, { pod })) });
   const roles = { 'db-0': 'voter', 'db-1': 'voter', 'db-2': null, 'db-4': 'voter', 'db-5': 'voter' } as const;
   assert.deepEqual(roleLabels(observed, { roleLabels: roles }), [
     { verb: 'Label', pod: pods[1], role: 'voter' },

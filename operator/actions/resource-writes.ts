@@ -39,8 +39,8 @@ export type RoleLabel = {
 };
 
 /** The pods whose role label does not match their member's role. Terminating pods are ignored. */
-export function roleLabels({ slots }: Observed, desired: Pick<DesiredState, 'roleLabels'>): readonly RoleLabel[] {
-  return slots.flatMap(({ pod }) => {
+export function roleLabels({ instances }: Observed, desired: Pick<DesiredState, 'roleLabels'>): readonly RoleLabel[] {
+  return instances.flatMap(({ pod }) => {
     const role = pod === null ? undefined : desired.roleLabels[pod.name];
     return pod === null || role === undefined || role === pod.roleLabel || pod.deletionDueMs !== null
       ? []

@@ -1,4 +1,4 @@
-/** `status.restore`: the latest restore of a RaftCluster from its own backups. See decide/restore/. */
+/** `status.restore`: the latest restore of a RaftCluster from its own backups. See procedures/restore/. */
 import * as z from 'zod';
 
 /** A state in the backups. Without a time or a revision, it is the latest one. */

@@ -5,17 +5,17 @@ import { test } from 'node:test';
 import type { ConditionType, RaftClusterSpecInput } from '../api/types.ts';
 import {
   configurationOf,
-  ledSlots,
+  instanceOf,
+  ledInstances,
   podOf,
   reportedStatusOf,
   settledOf,
-  slotOf,
   startMs,
   volumeOf,
   votersSet,
 } from '../observe/testing/healthy.ts';
 import { warnRefused } from '../observe/testing/warnings.ts';
-import type { BlockedAction, Observed, Slot } from '../observe/types.ts';
+import type { BlockedAction, Observed, ObservedInstance } from '../observe/types.ts';
 import type { Action } from '../plan/actions.ts';
 import { statusOf } from '../status/status-of.ts';
 import { viewOf } from '../view/cluster-view.ts';
@@ -27,12 +27,12 @@ const problem = 'exceeded quota: team, requested: requests.storage=2Gi';
 const podRefusal = 'pods "db-2" is forbidden: maximum memory usage per Container is 512Mi, but limit is 1Gi';
 
 /** Three members that have been ready for a minute and support authentication, which is off. */
-function running(spec: RaftClusterSpecInput, ...changes: readonly [number, Partial<Slot>][]): Observed {
-  const slots = ledSlots(...changes).map(({ report, ...slot }): Slot => {
-    if (report?.kind !== 'Answered') return { ...slot, report };
-    return { ...slot, report: { ...report, status: { ...report.status, auth_enabled: false } } };
+function running(spec: RaftClusterSpecInput, ...changes: readonly [number, Partial<ObservedInstance>][]): Observed {
+  const instances = ledInstances(...changes).map(({ report, ...instance }): ObservedInstance => {
+    if (report?.kind !== 'Responded') return { ...instance, report };
+    return { ...instance, report: { ...report, status: { ...report.status, auth_enabled: false } } };
   });
-  return settledOf(spec, {}, { slots, nowMs: startMs + 60_000 });
+  return settledOf(spec, {}, { instances, nowMs: startMs + 60_000 });
 }
 
 /** Refuses every action that matches, until the rules decide on another one or on none. */
@@ -97,7 +97,7 @@ test('an error degrades the cluster only when it persists, and a deferral never 
 });
 
 test('a partial expansion can be reverted through storage.size or storage.growTo', () => {
-  const grown: [number, Partial<Slot>] = [
+  const grown: [number, Partial<ObservedInstance>] = [
     0,
     { volume: volumeOf(0, { requestedBytes: 3 * GIB, capacityBytes: 3 * GIB }) },
   ];
@@ -116,9 +116,9 @@ test('a new member that is refused the full size gets as much as the others have
   const larger = (ordinal: number) => ({
     volume: volumeOf(ordinal, { requestedBytes: 2 * GIB, capacityBytes: 2 * GIB }),
   });
-  const joining: Partial<Slot> = {
+  const joining: Partial<ObservedInstance> = {
     volume: volumeOf(2, { clusterId: null, memberId: null }),
-    report: { kind: 'Answered', status: empty },
+    report: { kind: 'Responded', status: empty },
   };
   const observed = running({ storage: { size: '8Gi' } }, [0, larger(0)], [1, larger(1)], [2, joining]);
   const isFullSize = (action: Action): boolean => action.kind === 'GrowVolume' && action.size === '8Gi';
@@ -140,7 +140,7 @@ test('a volume is not deleted based on an annotation that could not be updated',
     member_id: __,
     ...other
   } = reportedStatusOf(2, { incarnation: 'new', state: 'Parked', reason: 'NoData' });
-  const observed = running({}, [2, { report: { kind: 'Answered', status: other } }]);
+  const observed = running({}, [2, { report: { kind: 'Responded', status: other } }]);
   const replacing = { name: 'db-2', memberID: '3', incarnation: 'i2', since: '2026-01-02T03:00:00Z' };
   const cluster = { ...observed.cluster, status: { ...observed.cluster.status, replacing } };
   const unmarked = refusing(
@@ -168,7 +168,7 @@ test('a missing StatefulSet of read replicas does not stop authentication', () =
 });
 
 test("a rollout continues while a new member's claim is refused, but not while its pod is", () => {
-  const kindWith = (volume: Slot['volume']) => {
+  const kindWith = (volume: ObservedInstance['volume']) => {
     const observed = running({ replicas: 4 }, [2, { pod: podOf(2, { templateHash: 'before' }) }]);
     const status = { ...observed.cluster.status, target: { replicas: 4, readReplicas: 0, generation: 1 } };
     return nextKind({
@@ -176,9 +176,9 @@ test("a rollout continues while a new member's claim is refused, but not while i
       cluster: { ...observed.cluster, status },
       configuration: configurationOf(3),
       sets: { Voters: { ...votersSet, replicas: 4 }, Readers: null },
-      slots: [
-        ...observed.slots,
-        slotOf(3, { pod: null, volume, report: null, warning: warnRefused('exceeded quota') }),
+      instances: [
+        ...observed.instances,
+        instanceOf(3, { pod: null, volume, report: null, warning: warnRefused('exceeded quota') }),
       ],
     });
   };

@@ -196,12 +196,12 @@ test('the survivor with the latest term is preferred over one with a longer log'
     'c-3': { last_term: 4, last_index: 90, commit: 80 },
     'c-4': { last_term: 5, last_index: 82, commit: 80 },
   };
-  const slots = observed.slots.map((slot) => {
-    const { name, report } = slot;
-    if (report?.kind !== 'Answered') return slot;
-    return { ...slot, report: { ...report, status: { ...report.status, ...logs[name] } } };
+  const instances = observed.instances.map((instance) => {
+    const { name, report } = instance;
+    if (report?.kind !== 'Responded') return instance;
+    return { ...instance, report: { ...report, status: { ...report.status, ...logs[name] } } };
   });
-  const { action } = decide(viewOf({ ...observed, slots }));
+  const { action } = decide(viewOf({ ...observed, instances }));
   assert.ok(action?.kind === 'Record');
   assert.deepEqual(action.status.quorumRecovery?.survivors, ['c-4', 'c-3']);
 });
@@ -230,7 +230,7 @@ test('a healthy member leaves the Services before its removal', () => {
   const spy: Decide = (view) => {
     const decision = decide(view);
     const { action } = decision;
-    if (action?.kind === 'LeaveServices') kinds.push(`${action.slot} leaves`);
+    if (action?.kind === 'LeaveServices') kinds.push(`${action.instance} leaves`);
     if (action?.kind === 'RemoveMember') kinds.push(`${action.name} is removed`);
     return decision;
   };

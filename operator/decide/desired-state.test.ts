@@ -5,11 +5,11 @@ import {
   clusterOf,
   configurationOf,
   image,
-  ledSlots,
+  instanceOf,
+  ledInstances,
   observedOf,
   podOf,
   reportedStatusOf,
-  slotOf,
 } from '../observe/testing/healthy.ts';
 import type { Observed } from '../observe/types.ts';
 import { viewOf } from '../view/cluster-view.ts';
@@ -39,14 +39,14 @@ test('every pod is labeled with the role of its member', () => {
 test('a pod loses its role label if its member was removed or it holds another incarnation', () => {
   assert.equal(rolesOf({ configuration: configurationOf(2) })['db-2'], null);
   const status = reportedStatusOf(2, { incarnation: 'another' });
-  const slots = [slotOf(0), slotOf(1), slotOf(2, { report: { kind: 'Answered', status } })];
-  assert.equal(rolesOf({ slots })['db-2'], null);
+  const instances = [instanceOf(0), instanceOf(1), instanceOf(2, { report: { kind: 'Responded', status } })];
+  assert.equal(rolesOf({ instances })['db-2'], null);
 });
 
 test("role labels stay unchanged if the configuration or the pod's data is unknown", () => {
   assert.deepEqual(rolesOf({ configuration: null }), {});
-  const slots = [slotOf(0), slotOf(1), slotOf(2, { pod: podOf(2), volume: null, report: null })];
-  assert.ok(!('db-2' in rolesOf({ slots })));
+  const instances = [instanceOf(0), instanceOf(1), instanceOf(2, { pod: podOf(2), volume: null, report: null })];
+  assert.ok(!('db-2' in rolesOf({ instances })));
 });
 
 test('the budget is a quorum of the voters and the learners that await promotion, and absent below three', () => {
@@ -76,8 +76,10 @@ test('the budget does not count a learner whose promotion has to wait until a ba
     const growing = clusterOf({ replicas: 5 }, { image, target: { ...target, replicas: 5 }, hasFormed: true });
     const configuration = configurationOf(4);
     configuration.members[3]!.role = 'Learner';
-    const slots = [...ledSlots(), slotOf(3)].map((slot, n) => (expired.includes(n) ? { ...slot, report } : slot));
-    return decide(viewOf(observedOf({ cluster: growing, configuration, slots }))).desired.minAvailable;
+    const instances = [...ledInstances(), instanceOf(3)].map((instance, n) =>
+      expired.includes(n) ? { ...instance, report } : instance,
+    );
+    return decide(viewOf(observedOf({ cluster: growing, configuration, instances }))).desired.minAvailable;
   };
   assert.equal(budgetOf(0), 2, "only the leader knows the learner's progress");
   assert.equal(budgetOf(1, 2), 2, 'too few voters are healthy');
@@ -87,10 +89,11 @@ test('the budget does not count a learner whose promotion has to wait until a ba
 test('voters are placed as initial members only before the bootstrap, and only on new volumes', () => {
   const places = (status: object, volume: object | null, spec = {}) => {
     const fresh = clusterOf(spec, { image, target, hasFormed: false, ...status });
-    const slot = slotOf(0, { pod: null, report: null });
-    const own = { ...slot.volume!, clusterId: null, ownerUid: fresh.metadata.uid };
-    const slots = [{ ...slot, volume: volume && { ...own, ...volume } }];
-    return desiredStateOf(viewOf(observedOf({ cluster: fresh, slots, configuration: null })), true).placesInitialVoters;
+    const instance = instanceOf(0, { pod: null, report: null });
+    const own = { ...instance.volume!, clusterId: null, ownerUid: fresh.metadata.uid };
+    const instances = [{ ...instance, volume: volume && { ...own, ...volume } }];
+    return desiredStateOf(viewOf(observedOf({ cluster: fresh, instances, configuration: null })), true)
+      .placesInitialVoters;
   };
   assert.equal(places({}, null), true);
   assert.equal(places({}, {}), true);

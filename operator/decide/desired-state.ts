@@ -13,7 +13,7 @@ import {
   withholdsExternalService,
 } from '../procedures/access/wanted-access.ts';
 import { usableSize } from '../procedures/identity/foreign-volumes.ts';
-import { isRestoredWithoutClaims, judgeExistingBackups } from '../procedures/restore/existing-backups.ts';
+import { assessExistingBackups, isRestoredWithoutClaims } from '../procedures/restore/existing-backups.ts';
 import { chooseNext } from '../procedures/rollout/rolling-update.ts';
 import {
   type ClusterView,
@@ -35,7 +35,7 @@ import { computeRevision, readRollout } from '../view/rollout-state.ts';
 export function desiredStateOf(view: ClusterView, mayApply: boolean): DesiredState {
   const { status, spec, observed, leader } = view;
   const isTesting = readRollout(view).history.testingSinceMs !== null && spec.replicas > 0;
-  const checksBackups = judgeExistingBackups(view).kind !== 'Bootstrap';
+  const checksBackups = assessExistingBackups(view).kind !== 'Bootstrap';
   return {
     image: status.image ?? spec.image ?? observed.operatorImage,
     templates: chooseTemplates(view),

@@ -6,37 +6,37 @@ import type { RaftClusterSpecInput, RaftClusterStatus } from '../api/types.ts';
 import {
   clusterId,
   configurationOf,
-  ledSlots,
+  instanceOf,
+  ledInstances,
   memberOf,
   peerOf,
   podOf,
   reportedStatusOf,
   settledOf,
-  slotOf,
   startMs,
   volumeOf,
   votersSet,
 } from '../observe/testing/healthy.ts';
-import type { Observed, Slot, VolumeView } from '../observe/types.ts';
+import type { Observed, ObservedInstance, VolumeView } from '../observe/types.ts';
 import type { Decision } from '../plan/decision.ts';
 import { continueReplacement } from '../procedures/healing/replace-member.ts';
 import { isConfigured, viewOf } from '../view/cluster-view.ts';
 import { decide } from './decide.ts';
 
 const decideOn = (observed: Observed): Decision => decide(viewOf(observed));
-const reporting = (status: ApiStatus): Partial<Slot> => ({ report: { kind: 'Answered', status } });
+const reporting = (status: ApiStatus): Partial<ObservedInstance> => ({ report: { kind: 'Responded', status } });
 const targetOf = (replicas: number) => ({ target: { replicas, readReplicas: 0, generation: 1 } });
 const setOf = (replicas: number): Observed['sets'] => ({ Voters: { ...votersSet, replicas }, Readers: null });
 
-function emptySlot(ordinal: number, incarnation = `i${ordinal}`): Slot {
+function emptyInstance(ordinal: number, incarnation = `i${ordinal}`): ObservedInstance {
   const { cluster_id: _, member_id: __, role: ___, ...status } = reportedStatusOf(ordinal, { incarnation });
   const volume = volumeOf(ordinal, { incarnation, clusterId: null, memberId: null });
-  return slotOf(ordinal, { volume, ...reporting({ ...status, state: 'Parked', reason: 'NoData' }) });
+  return instanceOf(ordinal, { volume, ...reporting({ ...status, state: 'Parked', reason: 'NoData' }) });
 }
 
 function emptyCluster(status: RaftClusterStatus, change: Partial<Observed> = {}): Observed {
-  const slots = [0, 1, 2].map((ordinal) => emptySlot(ordinal));
-  return settledOf({}, status, { slots, configuration: null, configurationError: 'no member', ...change });
+  const instances = [0, 1, 2].map((ordinal) => emptyInstance(ordinal));
+  return settledOf({}, status, { instances, configuration: null, configurationError: 'no member', ...change });
 }
 
 const isBootstrap = ({ action }: Decision): boolean =>
@@ -52,8 +52,8 @@ test('empty members are bootstrapped only if the cluster has never existed, and 
     record: { cluster_id: founding.cluster_id },
   });
   assert.ok(!isBootstrap(decideOn(emptyCluster({}))));
-  const leftOver = slotOf(3, { report: null, pod: null, volume: volumeOf(3, { isTerminating: true }) });
-  assert.ok(!isBootstrap(decideOn(emptyCluster(unformed, { slots: [...emptyCluster({}).slots, leftOver] }))));
+  const leftOver = instanceOf(3, { report: null, pod: null, volume: volumeOf(3, { isTerminating: true }) });
+  assert.ok(!isBootstrap(decideOn(emptyCluster(unformed, { instances: [...emptyCluster({}).instances, leftOver] }))));
 });
 
 test('a restored RaftCluster creates nothing until its Secrets arrive, and never bootstraps an empty cluster', () => {
@@ -61,7 +61,7 @@ test('a restored RaftCluster creates nothing until its Secrets arrive, and never
     decideOn(emptyCluster(unformed, { origin: { kind: 'Restored', missingSecrets }, ...change }));
   assert.equal(restored(['db-peer-ca']).desired.mayApply, false);
   assert.equal(restored([]).action, null);
-  const { action, desired } = restored([], { slots: [], nowMs: startMs + 3_600_000 });
+  const { action, desired } = restored([], { instances: [], nowMs: startMs + 3_600_000 });
   assert.deepEqual([action, desired.mayApply], [null, false]);
 });
 
@@ -70,7 +70,7 @@ test("nothing is written while a member or a volume has another cluster's data",
     reporting(reportedStatusOf(2, { cluster_id: 'another' })),
     { volume: volumeOf(2, { clusterId: 'another' }) },
   ]) {
-    const { action, desired } = decideOn(settledOf({ replicas: 5 }, {}, { slots: ledSlots([2, change]) }));
+    const { action, desired } = decideOn(settledOf({ replicas: 5 }, {}, { instances: ledInstances([2, change]) }));
     assert.deepEqual([action, desired.mayApply], [null, false]);
   }
 });
@@ -84,31 +84,36 @@ test('nothing changes during a pause or a joint configuration', () => {
 });
 
 test('every change of the membership or the StatefulSet names the version that it was decided on', () => {
-  const growing = (voters: number, learners: number, replicas: number, added: readonly Slot[] = []): Observed => {
+  const growing = (
+    voters: number,
+    learners: number,
+    replicas: number,
+    added: readonly ObservedInstance[] = [],
+  ): Observed => {
     const members = Array.from({ length: voters + learners }, (_, ordinal) =>
       memberOf(ordinal, { role: ordinal < voters ? 'Voter' : 'Learner' }),
     );
     const peers = members.slice(1).map(({ id }) => peerOf(id));
-    const slots = members.map((_, ordinal) => {
+    const instances = members.map((_, ordinal) => {
       const change = ordinal === 0 ? { peers, last_index: 9 } : ordinal < voters ? {} : ({ role: 'Learner' } as const);
-      return slotOf(ordinal, reporting(reportedStatusOf(ordinal, change)));
+      return instanceOf(ordinal, reporting(reportedStatusOf(ordinal, change)));
     });
     return settledOf({ replicas }, targetOf(replicas), {
-      slots: [...slots, ...added],
-      sets: setOf(slots.length + added.length),
+      instances: [...instances, ...added],
+      sets: setOf(instances.length + added.length),
       configuration: { ...configurationOf(0), members },
     });
   };
   for (const [observed, kind] of [
-    [growing(3, 0, 5, [emptySlot(3)]), 'AddLearner'],
+    [growing(3, 0, 5, [emptyInstance(3)]), 'AddLearner'],
     [growing(3, 1, 5), 'Promote'],
     [growing(1, 2, 3), 'SetVoters'],
     [growing(3, 1, 3), 'RemoveMember'],
   ] as const) {
-    const slots = observed.slots.map((slot) =>
-      kind === 'RemoveMember' && slot.ordinal === 3 ? { ...slot, pod: null, report: null } : slot,
+    const instances = observed.instances.map((instance) =>
+      kind === 'RemoveMember' && instance.ordinal === 3 ? { ...instance, pod: null, report: null } : instance,
     );
-    assert.partialDeepStrictEqual(decideOn({ ...observed, slots }).action, { kind, expectedConfigIndex: 9 });
+    assert.partialDeepStrictEqual(decideOn({ ...observed, instances }).action, { kind, expectedConfigIndex: 9 });
   }
   const { resourceVersion } = votersSet;
   const hibernation = { replicas: 3, readReplicas: 0 };
@@ -117,11 +122,15 @@ test('every change of the membership or the StatefulSet names the version that i
 });
 
 /** Three voters, and the volume of a fourth member that has been removed. */
-function withFormerMember(spec: RaftClusterSpecInput, volume: Partial<VolumeView>, slot: Partial<Slot> = {}): Observed {
+function withFormerMember(
+  spec: RaftClusterSpecInput,
+  volume: Partial<VolumeView>,
+  instance: Partial<ObservedInstance> = {},
+): Observed {
   const { replicas = 3 } = spec;
-  const former = slotOf(3, { pod: null, report: null, volume: volumeOf(3, volume), ...slot });
+  const former = instanceOf(3, { pod: null, report: null, volume: volumeOf(3, volume), ...instance });
   return settledOf(spec, targetOf(replicas), {
-    slots: [...ledSlots(), former],
+    instances: [...ledInstances(), former],
     sets: setOf(replicas),
     configuration: configurationOf(3),
   });
@@ -148,8 +157,8 @@ test("a scale-up wipes a former member's volume only if it is neither retained n
     volume: Partial<VolumeView>,
     reason: ApiStatus['reason'] = 'Removed',
   ): boolean => {
-    const slot = { pod: podOf(3), ...reporting(reportedStatusOf(3, { state: 'Parked', reason })) };
-    const { action } = decideOn(withFormerMember({ replicas: 5, storage: { scaleDownPolicy } }, volume, slot));
+    const instance = { pod: podOf(3), ...reporting(reportedStatusOf(3, { state: 'Parked', reason })) };
+    const { action } = decideOn(withFormerMember({ replicas: 5, storage: { scaleDownPolicy } }, volume, instance));
     return action?.kind === 'Record' && action.status.replacing !== undefined;
   };
   assert.ok(isWiped('Delete', {}));
@@ -162,7 +171,7 @@ test("a scale-up wipes a former member's volume only if it is neither retained n
 test('a volume that only has the right name is marked as borrowed, so that it is never deleted', () => {
   for (const isLabelled of [false, true]) {
     const volume = volumeOf(2, { isLabelled, ownerUid: null, incarnation: null, clusterId: null, memberId: null });
-    const { action } = decideOn(settledOf({}, {}, { slots: ledSlots([2, { ...emptySlot(2), volume }]) }));
+    const { action } = decideOn(settledOf({}, {}, { instances: ledInstances([2, { ...emptyInstance(2), volume }]) }));
     assert.ok(action?.kind === 'MarkVolume');
     assert.equal(action.isBorrowed === true, !isLabelled);
   }
@@ -170,8 +179,10 @@ test('a volume that only has the right name is marked as borrowed, so that it is
 
 test('a replacement spares a member that has recovered, a retained volume, and a volume with new data', () => {
   const replacing = { name: 'db-2', memberID: '3', incarnation: 'i2', since: new Date(startMs).toISOString() };
-  const actionOn = (slot: Partial<Slot>, change: Partial<Observed> = { configuration: configurationOf(2) }) =>
-    decideOn(settledOf({}, { replacing }, { slots: ledSlots([2, slot]), ...change })).action;
+  const actionOn = (
+    instance: Partial<ObservedInstance>,
+    change: Partial<Observed> = { configuration: configurationOf(2) },
+  ) => decideOn(settledOf({}, { replacing }, { instances: ledInstances([2, instance]), ...change })).action;
   const down = { pod: podOf(2, { isReady: false }), report: null };
   assert.partialDeepStrictEqual(actionOn(down), { kind: 'DeleteVolume', incarnation: 'i2', clusterId });
   assert.partialDeepStrictEqual(actionOn({}, {}), { kind: 'Record', event: { reason: 'Recovered' } });
@@ -181,7 +192,7 @@ test('a replacement spares a member that has recovered, a retained volume, and a
       {},
       { replacing },
       {
-        slots: ledSlots([2, { ...emptySlot(2, 'new'), volume: volumeOf(2) }]),
+        instances: ledInstances([2, { ...emptyInstance(2, 'new'), volume: volumeOf(2) }]),
         configuration: configurationOf(2),
       },
     ),
@@ -198,7 +209,7 @@ test('the Delete policy stops the pods first, and then deletes only the volumes 
   };
   const stopped = (volume: Partial<VolumeView>): Partial<Observed> => ({
     sets: setOf(0),
-    slots: [slotOf(0, { pod: null, report: null, volume: volumeOf(0, volume) })],
+    instances: [instanceOf(0, { pod: null, report: null, volume: volumeOf(0, volume) })],
   });
   assert.equal(actionOn('Retain', {})?.kind, 'RemoveFinalizer');
   assert.partialDeepStrictEqual(actionOn('Delete', {}), { kind: 'ScaleSet', replicas: 0 });

@@ -5,7 +5,7 @@ import type { RaftClusterSpecInput, RaftClusterStatus } from '../api/types.ts';
 import { decide } from '../decide/decide.ts';
 import {
   configurationOf,
-  ledSlots,
+  ledInstances,
   peerOf,
   podOf,
   reportedStatusOf,
@@ -13,7 +13,7 @@ import {
   startMs,
   volumeOf,
 } from '../observe/testing/healthy.ts';
-import type { NodeView, Observed, PodView, Slot, SuccessorNeed } from '../observe/types.ts';
+import type { NodeView, Observed, ObservedInstance, PodView, SuccessorNeed } from '../observe/types.ts';
 import { isoTime, viewOf } from '../view/cluster-view.ts';
 import { isLossConfirmed, trackNoContact } from '../view/dead-node.ts';
 import { checkSafety } from './gate.ts';
@@ -23,7 +23,7 @@ type Situation = {
   readonly storage?: RaftClusterSpecInput['storage'];
   readonly node?: Partial<NodeView>;
   readonly pod?: Partial<PodView>;
-  readonly slot?: Partial<Slot>;
+  readonly instance?: Partial<ObservedInstance>;
   readonly follower?: Partial<PodView>;
   readonly leader?: Partial<ApiStatus>;
   readonly tenureSeconds?: number;
@@ -41,10 +41,10 @@ function observe({ healing = { deadNodeAfterSeconds: 900 }, storage = {}, tenure
   const node = { ...podOf(2).node!, isReady: false, unreadySinceMs: startMs - 900_000, ...change.node };
   const pod = podOf(2, { isReady: false, createdMs: 0, deletionDueMs: 0, node, ...change.pod });
   const status = reportedStatusOf(0, { last_index: 9, ...lastContact(900_000), ...change.leader });
-  const slots = ledSlots(
-    [0, { pod: podOf(0, { createdMs: 0 }), report: { kind: 'Answered', status } }],
+  const instances = ledInstances(
+    [0, { pod: podOf(0, { createdMs: 0 }), report: { kind: 'Responded', status } }],
     [1, { pod: podOf(1, { createdMs: startMs - 900_000, ...change.follower }) }],
-    [2, { pod, report: null, ...change.slot }],
+    [2, { pod, report: null, ...change.instance }],
   );
   const noContact = { term: 3, since: ago(tenureSeconds) };
   const members = [{ name: 'db-2', role: 'Follower' as const, ready: false, lostSince: ago(900), noContact }];
@@ -52,7 +52,7 @@ function observe({ healing = { deadNodeAfterSeconds: 900 }, storage = {}, tenure
     settledOf(
       { healing, storage },
       { members, ...change.status },
-      { slots, ...lacking(null), ...dryRun(null), ...change.observed },
+      { instances, ...lacking(null), ...dryRun(null), ...change.observed },
     ),
   );
 }
@@ -64,7 +64,7 @@ function strand(change: Partial<NodeView> = {}): Situation {
   const unschedulable = { causes: [], message: 'no node' };
   return {
     pod: { node: null, phase: 'Pending', createdMs: startMs, deletionDueMs: null, unschedulable },
-    slot: { volume: volumeOf(2, { disk }) },
+    instance: { volume: volumeOf(2, { disk }) },
     tenureSeconds: 900,
   };
 }
@@ -93,23 +93,32 @@ const kept: Readonly<Record<string, readonly [Situation, RegExp]>> = {
   'another term has begun': [{ leader: { term: 4 } }, unconfirmed],
   'no leader reports': [{ leader: { role: 'Follower' } }, unconfirmed],
   'the leader does not list it': [{ leader: { peers: [peerOf(2)] } }, unconfirmed],
-  'it responds to the operator': [{ slot: { report: { kind: 'Answered', status: reportedStatusOf(2) } } }, unconfirmed],
+  'it responds to the operator': [
+    { instance: { report: { kind: 'Responded', status: reportedStatusOf(2) } } },
+    unconfirmed,
+  ],
   'another voter lags': [{ leader: { last_index: 9000 } }, /needs a healthy quorum/],
-  'its claim has another owner': [{ slot: { volume: volumeOf(2, { ownerUid: null }) } }, /may delete/],
+  'its claim has another owner': [{ instance: { volume: volumeOf(2, { ownerUid: null }) } }, /may delete/],
   'a policy protects its claim': [{ observed: dryRun('denied') }, /may delete \(denied\)/],
   'the deletion of its claim is untested': [{ observed: { claimDeletions: [] } }, /may delete/],
   'its pod is younger than the delay': [{ pod: { createdMs: startMs - 899_000 } }, /has not elapsed/],
   'no other node suits it': [{ observed: lacking('AllowedNode') }, /needs another ready node/],
   'its successor is unchecked': [{ observed: { successors: [] } }, /needs another ready node/],
   'the quorum returned within the delay': [{ follower: { advancedMs: startMs - 899_000 } }, /since the other voters/],
-  'its local disk has no successor': [{ slot: strand().slot!, observed: lacking('Volume') }, /give up its local disk/],
-  'its pod awaits removal from a deleted node': [{ slot: strand().slot!, node: { exists: false } }, /counts as lost/],
+  'its local disk has no successor': [
+    { instance: strand().instance!, observed: lacking('Volume') },
+    /give up its local disk/,
+  ],
+  'its pod awaits removal from a deleted node': [
+    { instance: strand().instance!, node: { exists: false } },
+    /counts as lost/,
+  ],
   'the node may be booting after an uncordon': [{ ...strand(), tenureSeconds: 899 }, unconfirmed],
   'its pod is gone, and the field is not set': [{ ...strand(), healing: {} }, /delete its PersistentVolumeClaim/],
   'the node was drained': [strand({ isCordoned: true }), /uncordon node node-2/],
   'the node of its disk was ready within the delay': [strand({ unreadySinceMs: startMs - 899_000 }), /not elapsed/],
   'its pod is gone, and its disk is zonal': [
-    { ...strand(), slot: { volume: volumeOf(2, { disk: { kind: 'OnNetwork', isStranded: true } }) } },
+    { ...strand(), instance: { volume: volumeOf(2, { disk: { kind: 'OnNetwork', isStranded: true } }) } },
     /cannot be scheduled/,
   ],
   'the rate limit is reached': [
@@ -139,9 +148,9 @@ test('from the start, the plan names the node and promises only a timer that can
 test('a failed poll of the leader neither restarts nor confirms the wait, but the end of its term restarts it', () => {
   const withoutPoll = (follower: Partial<ApiStatus>) => {
     const { observed } = observe(strand());
-    const [leader, other, lost] = observed.slots as [Slot, Slot, Slot];
-    const report = { kind: 'Answered', status: reportedStatusOf(1, follower) } as const;
-    const view = viewOf({ ...observed, slots: [{ ...leader, report: null }, { ...other, report }, lost] });
+    const [leader, other, lost] = observed.instances as [ObservedInstance, ObservedInstance, ObservedInstance];
+    const report = { kind: 'Responded', status: reportedStatusOf(1, follower) } as const;
+    const view = viewOf({ ...observed, instances: [{ ...leader, report: null }, { ...other, report }, lost] });
     assert.equal(isLossConfirmed(view, view.instances[2]!), false);
     return trackNoContact(view, view.instances[2]!);
   };
@@ -158,7 +167,7 @@ test('a failed read of the Raft configuration neither restarts nor confirms the 
 
 const recorded = { status: { replacing: { name: 'db-2', memberID: '3', incarnation: 'i2', since: ago(1) } } };
 const removed = { observed: { configuration: configurationOf(2) } };
-const unclaimed = { slot: { volume: volumeOf(2, { isTerminating: true }) } };
+const unclaimed = { instance: { volume: volumeOf(2, { isTerminating: true }) } };
 const forced = { kind: 'DeletePod', pod: podOf(2), isForced: true } as const;
 
 test('the removal precedes the deletion of the claim, which precedes the forced deletion of the pod', () => {
@@ -189,14 +198,15 @@ test('an election before the removal does not use up the rate limit', () => {
 
 test('a pod that has not joined loses its claim under the same conditions as a member', () => {
   const volume = volumeOf(2, { clusterId: null, memberId: null });
-  const findAction = (change: Situation) => decide(observe({ ...removed, slot: { volume }, ...change })).action?.kind;
+  const findAction = (change: Situation) =>
+    decide(observe({ ...removed, instance: { volume }, ...change })).action?.kind;
   assert.equal(findAction({}), 'DeleteVolume');
-  assert.equal(findAction({ slot: { volume: { ...volume, incarnation: null } } }), 'DisposeVolume');
+  assert.equal(findAction({ instance: { volume: { ...volume, incarnation: null } } }), 'DisposeVolume');
   for (const change of [
     { healing: {} },
     { healing: { deadNodeAfterSeconds: 901 } },
     { healing: { deadNodeAfterSeconds: 900, mode: 'Disabled' } },
-    { slot: { volume: { ...volume, ownerUid: null } } },
+    { instance: { volume: { ...volume, ownerUid: null } } },
     { observed: { ...removed.observed, ...lacking('Volume') } },
   ] as const)
     assert.equal(findAction(change), undefined);
@@ -205,7 +215,7 @@ test('a pod that has not joined loses its claim under the same conditions as a m
 test('with the policy Retain, only a claim that is known to be empty is deleted', () => {
   const findAction = (incarnation: string | null) => {
     const volume = volumeOf(2, { incarnation, clusterId: null, memberId: null });
-    return decide(observe({ ...removed, storage: { scaleDownPolicy: 'Retain' }, slot: { volume } })).action?.kind;
+    return decide(observe({ ...removed, storage: { scaleDownPolicy: 'Retain' }, instance: { volume } })).action?.kind;
   };
   assert.equal(findAction('i2'), 'DeleteVolume');
   assert.equal(findAction(null), undefined, 'the claim may have lost its annotations');

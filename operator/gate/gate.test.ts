@@ -9,17 +9,17 @@ import { classifyUnschedulable } from '../observe/pods/pod-causes.ts';
 import {
   clusterId,
   configurationOf,
+  instanceOf,
   memberOf,
   peerOf,
   podOf,
   reportedStatusOf,
   settledOf,
-  slotOf,
   volumeOf,
   votersSet,
 } from '../observe/testing/healthy.ts';
 import { warnRefused } from '../observe/testing/warnings.ts';
-import type { Observed, Slot } from '../observe/types.ts';
+import type { Observed, ObservedInstance } from '../observe/types.ts';
 import type { Action } from '../plan/actions.ts';
 import { action } from '../procedures/rule.ts';
 import { statusOf } from '../status/status-of.ts';
@@ -27,7 +27,7 @@ import { viewOf } from '../view/cluster-view.ts';
 import { checkSafety } from './gate.ts';
 import { manualReplacementRefusal } from './manual-replacement.ts';
 
-type Changes = Readonly<Record<number, Partial<Slot>>>;
+type Changes = Readonly<Record<number, Partial<ObservedInstance>>>;
 
 /** Voters led by db-0, healthy and up to date except for the changes. */
 function cluster(
@@ -37,9 +37,9 @@ function cluster(
   status: RaftClusterStatus = {},
 ): Observed {
   const leader = reportedStatusOf(0, { peers: [2, 3, 4, 5].map(peerOf), last_index: 9 });
-  const slots = Array.from({ length: voters }, (_, ordinal) =>
-    slotOf(ordinal, {
-      ...(ordinal === 0 ? { report: { kind: 'Answered', status: leader } } : {}),
+  const instances = Array.from({ length: voters }, (_, ordinal) =>
+    instanceOf(ordinal, {
+      ...(ordinal === 0 ? { report: { kind: 'Responded', status: leader } } : {}),
       ...changes[ordinal],
     }),
   );
@@ -50,13 +50,18 @@ function cluster(
   return settledOf(
     { replicas, ...spec },
     { target, ...status },
-    { slots, sets, configuration: configurationOf(voters), ...pdb },
+    { instances, sets, configuration: configurationOf(voters), ...pdb },
   );
 }
 
-const down = (ordinal: number): Partial<Slot> => ({ pod: podOf(ordinal, { isReady: false }), report: null });
-const terminating = (ordinal: number): Partial<Slot> => ({ volume: volumeOf(ordinal, { isTerminating: true }) });
-const outdated = (ordinal: number): Partial<Slot> => ({
+const down = (ordinal: number): Partial<ObservedInstance> => ({
+  pod: podOf(ordinal, { isReady: false }),
+  report: null,
+});
+const terminating = (ordinal: number): Partial<ObservedInstance> => ({
+  volume: volumeOf(ordinal, { isTerminating: true }),
+});
+const outdated = (ordinal: number): Partial<ObservedInstance> => ({
   pod: podOf(ordinal, { templateHash: 'before', readyChangedMs: 0 }),
 });
 
@@ -122,9 +127,9 @@ test('members that a bad certificate hides from the operator restart one at a ti
   const report = { kind: 'Unreachable', error: 'expired', tlsFailure: 'Certificate' } as const;
   const verdictWith = (deletionDueMs: number | null): string => {
     const observed = cluster(5, { 1: { pod: podOf(1, { deletionDueMs }) } });
-    const slots = observed.slots.map((slot) => ({ ...slot, report }));
+    const instances = observed.instances.map((instance) => ({ ...instance, report }));
     return verdict(
-      { ...observed, slots, configuration: null, pdb: { minAvailable: 3, disruptionsAllowed: 1 } },
+      { ...observed, instances, configuration: null, pdb: { minAvailable: 3, disruptionsAllowed: 1 } },
       stop(4),
     );
   };
@@ -134,7 +139,7 @@ test('members that a bad certificate hides from the operator restart one at a ti
 
 test('a hidden member restarts only if a quorum of the others is both ready and known to be alive', () => {
   const hidden = { report: { kind: 'Unreachable', error: 'expired', tlsFailure: 'Certificate' } } as const;
-  const verdictWith = (other: Partial<Slot>): string =>
+  const verdictWith = (other: Partial<ObservedInstance>): string =>
     verdict({ ...cluster(3, { 0: hidden, 1: other, 2: hidden }), configuration: null }, stop(2));
   assert.equal(verdictWith(hidden), 'allowed');
   assert.match(verdictWith({ ...hidden, pod: podOf(1, { isReady: false }) }), /no quorum confirms/);
@@ -145,13 +150,18 @@ test('a promotion drops no voter, and a member that must stay does not leave the
   const setVoters = (voters: number[]): Action => ({ kind: 'SetVoters', voters, expectedConfigIndex: 9 });
   assert.equal(verdict(cluster(3), setVoters([1, 2, 3, 4])), 'allowed');
   assert.notEqual(verdict(cluster(3), setVoters([1, 2, 4])), 'allowed');
-  assert.notEqual(verdict(cluster(3), { kind: 'LeaveServices', slot: 'db-2' }), 'allowed');
+  assert.notEqual(verdict(cluster(3), { kind: 'LeaveServices', instance: 'db-2' }), 'allowed');
 });
 
 test('a quorum recovery is refused at every step but the one after the acknowledgment', () => {
   const verdictAt = (step?: string): string => {
     const status = step === undefined ? {} : ({ quorumRecovery: { step } } as RaftClusterStatus);
-    return verdict(cluster(3, {}, {}, status), { kind: 'RecoverQuorum', slot: 'db-0', clusterId: 'bb', nonce: 'n' });
+    return verdict(cluster(3, {}, {}, status), {
+      kind: 'RecoverQuorum',
+      instance: 'db-0',
+      clusterId: 'bb',
+      nonce: 'n',
+    });
   };
   assert.equal(verdictAt('Recovering'), 'allowed');
   for (const step of [undefined, 'Offered', 'StoppingOthers', 'Done'])
@@ -246,7 +256,7 @@ test('a failed template outlasts its pod, until it changes or a pod becomes read
 test('a member that has only crashed keeps its pod and its volume while the template has failed', () => {
   const failedTemplate = { hash: 'now', reason: 'ImagePullBackOff', message: 'pod db-4 cannot pull its image' };
   const status = reportedStatusOf(0, { peers: [peerOf(2)], last_index: 9 });
-  const old: Changes = { 0: { ...outdated(0), report: { kind: 'Answered', status } }, 1: outdated(1) };
+  const old: Changes = { 0: { ...outdated(0), report: { kind: 'Responded', status } }, 1: outdated(1) };
   const crashed = { pod: podOf(2, { templateHash: 'before', isReady: false, createdMs: 0 }), report: null };
   const members = [{ name: 'db-2', role: 'Follower', ready: false, lostSince: '2026-01-01T00:00:00Z' }] as const;
   const halted = cluster(3, { ...old, 2: crashed }, {}, { failedTemplate, members: [...members] });
@@ -312,7 +322,7 @@ test('a member that only the operator cannot reach is not replaced', () => {
       last_index: 9,
     });
     const changes: Changes = {
-      0: { report: { kind: 'Answered', status } },
+      0: { report: { kind: 'Responded', status } },
       2: { pod: podOf(2, { createdMs: 0, isReady }), report: { kind: 'Unreachable', ...failure } },
     };
     return cluster(

@@ -3,19 +3,19 @@ import { test } from 'node:test';
 import type { ApiStatus } from '../../client/api/status.ts';
 import {
   configurationOf,
+  instanceOf,
   peerOf,
   podOf,
   reportedStatusOf,
   settledOf,
-  slotOf,
   volumeOf,
 } from '../observe/testing/healthy.ts';
-import type { Observed, Slot } from '../observe/types.ts';
+import type { Observed, ObservedInstance } from '../observe/types.ts';
 import { viewOf } from '../view/cluster-view.ts';
 import { manualReplacementRefusal } from './manual-replacement.ts';
 
-const reporting = (ordinal: number, change: Partial<ApiStatus>): Partial<Slot> => ({
-  report: { kind: 'Answered', status: reportedStatusOf(ordinal, change) },
+const reporting = (ordinal: number, change: Partial<ApiStatus>): Partial<ObservedInstance> => ({
+  report: { kind: 'Responded', status: reportedStatusOf(ordinal, change) },
 });
 
 const states = {
@@ -25,15 +25,15 @@ const states = {
   stopping: (ordinal) => ({ pod: podOf(ordinal, { deletionDueMs: 1 }) }),
   claimDeleted: (ordinal) => ({ volume: volumeOf(ordinal, { isTerminating: true }) }),
   directoryDeleted: (ordinal) => reporting(ordinal, { data_directory_deleted: true }),
-} satisfies Record<string, (ordinal: number) => Partial<Slot>>;
+} satisfies Record<string, (ordinal: number) => Partial<ObservedInstance>>;
 
 type State = keyof typeof states;
 
 /** The verdict on the last of the voters, which follow a healthy leader. */
 function verdict(followers: readonly State[], change: Partial<Observed> = {}): string {
-  const leader = slotOf(0, reporting(0, { peers: [2, 3, 4, 5].map(peerOf), last_index: 9 }));
-  const slots = [leader, ...followers.map((state, index) => slotOf(index + 1, states[state](index + 1)))];
-  const view = viewOf(settledOf({}, {}, { slots, configuration: configurationOf(slots.length), ...change }));
+  const leader = instanceOf(0, reporting(0, { peers: [2, 3, 4, 5].map(peerOf), last_index: 9 }));
+  const instances = [leader, ...followers.map((state, index) => instanceOf(index + 1, states[state](index + 1)))];
+  const view = viewOf(settledOf({}, {}, { instances, configuration: configurationOf(instances.length), ...change }));
   return manualReplacementRefusal(view, view.instances.at(-1)!) ?? 'allowed';
 }
 
@@ -61,10 +61,10 @@ test('a member that may be serving needs all other voters, and any other member 
 
 test("a failed TLS handshake with a ready member's pod does not weaken the check", () => {
   for (const tlsFailure of ['Closed', 'Certificate'] as const) {
-    const target = slotOf(4, { report: { kind: 'Unreachable', error: 'handshake', tlsFailure } });
-    const leader = slotOf(0, reporting(0, { peers: [2, 3, 4, 5].map(peerOf), last_index: 9 }));
-    const slots = [leader, slotOf(1), slotOf(2), slotOf(3, states.down(3)), target];
-    assert.match(verdict([], { slots, configuration: configurationOf(5) }), /^voter db-3 is not healthy/);
+    const target = instanceOf(4, { report: { kind: 'Unreachable', error: 'handshake', tlsFailure } });
+    const leader = instanceOf(0, reporting(0, { peers: [2, 3, 4, 5].map(peerOf), last_index: 9 }));
+    const instances = [leader, instanceOf(1), instanceOf(2), instanceOf(3, states.down(3)), target];
+    assert.match(verdict([], { instances, configuration: configurationOf(5) }), /^voter db-3 is not healthy/);
   }
 });
 

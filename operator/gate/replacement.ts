@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import type { ApiMember } from '../../client/api/membership.ts';
 import { findHomeNode } from '../observe/types.ts';
 import type { ClusterView, Instance } from '../view/cluster-view.ts';
-import { isHeardByLeader, isReadyButUnreachable } from '../view/connectivity.ts';
+import { isInContactWithLeader, isReadyButUnreachable } from '../view/connectivity.ts';
 import { type Diagnosis, diagnose, isKnownToRun } from '../view/diagnosis.ts';
 import { failedTemplateAdvice, findDirectFailure, isTemplateRuledOut } from '../view/failed-template.ts';
 import { importState } from '../view/import-state.ts';
@@ -30,7 +30,7 @@ export function assess(view: ClusterView, instance: Instance, member: ApiMember)
     return { kind: 'Await', why: `${importState(instance)}; ${advice}` };
   }
   if (isKnownToRun(instance)) return explainRunning(view, instance, diagnosis.cause);
-  if (isReadyButUnreachable(instance) || isHeardByLeader(view, member)) return { kind: 'Leave', why: null };
+  if (isReadyButUnreachable(instance) || isInContactWithLeader(view, member)) return { kind: 'Leave', why: null };
   if (diagnosis.replacement === 'OnDeadNode' && deadNodeBlocker(view, instance) === null)
     return {
       kind: 'Replace',

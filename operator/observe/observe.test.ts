@@ -103,10 +103,16 @@ const wellMembers: Partial<Members> = {
   cluster: async () => configuration,
 };
 
-test('there is a slot for each pod, each volume, and each ordinal that the StatefulSet asks for', async () => {
+test('there is an instance for each pod, each volume, and each ordinal that the StatefulSet asks for', async () => {
   const observed = await observe(name, source({ pods: [pod(0)] }), parts(wellMembers));
   assert.deepEqual(
-    observed?.slots.map((slot) => [slot.set, slot.name, slot.pod !== null, slot.volume !== null, slot.report !== null]),
+    observed?.instances.map((instance) => [
+      instance.set,
+      instance.name,
+      instance.pod !== null,
+      instance.volume !== null,
+      instance.report !== null,
+    ]),
     [
       ['Voters', 'db-0', true, true, true],
       ['Voters', 'db-1', false, false, false],
@@ -118,23 +124,23 @@ test('there is a slot for each pod, each volume, and each ordinal that the State
 
 test('pods, nodes and volumes are observed accurately, and the result is frozen', async () => {
   const observed = await observe(name, source(), parts(wellMembers));
-  const [slot] = observed!.slots;
-  assert.equal(slot?.pod?.image, 'quorate:1');
-  assert.equal(slot?.pod?.node?.isReady, true);
-  assert.equal(slot?.pod?.node?.isCordoned, true);
-  assert.equal(slot?.volume?.requestedBytes, 2 ** 30);
-  assert.equal(slot?.volume?.capacityBytes, 2 ** 31);
-  assert.equal(slot?.volume?.memberId, 4);
-  assert.equal(slot?.volume?.canExpand, true);
-  assert.ok(Object.isFrozen(slot) && Object.isFrozen(observed?.cluster.spec.storage));
+  const [instance] = observed!.instances;
+  assert.equal(instance?.pod?.image, 'quorate:1');
+  assert.equal(instance?.pod?.node?.isReady, true);
+  assert.equal(instance?.pod?.node?.isCordoned, true);
+  assert.equal(instance?.volume?.requestedBytes, 2 ** 30);
+  assert.equal(instance?.volume?.capacityBytes, 2 ** 31);
+  assert.equal(instance?.volume?.memberId, 4);
+  assert.equal(instance?.volume?.canExpand, true);
+  assert.ok(Object.isFrozen(instance) && Object.isFrozen(observed?.cluster.spec.storage));
   assert.equal(observed?.cluster.spec.replicas, 3);
 });
 
 test('an unreadable node is assumed healthy, and an absent node is gone', async () => {
   const unknown = await observe(name, source({ node: 'NotKnown' }), parts(wellMembers));
-  assert.equal(unknown?.slots[0]?.pod?.node?.exists, true);
+  assert.equal(unknown?.instances[0]?.pod?.node?.exists, true);
   const absent = await observe(name, source({ node: 'Absent' }), parts(wellMembers));
-  assert.equal(absent?.slots[0]?.pod?.node?.exists, false);
+  assert.equal(absent?.instances[0]?.pod?.node?.exists, false);
 });
 
 test('the node of a local disk is checked for an unschedulable pod', async () => {
@@ -145,7 +151,7 @@ test('the node of a local disk is checked for an unschedulable pod', async () =>
   const persistentVolume = { metadata: meta('pv'), spec: { nodeAffinity: { required: { nodeSelectorTerms } } } };
   const diskOf = async (change: object) => {
     const from = source({ claims: [bound], persistentVolume, ...change });
-    return (await observe(name, from, parts(wellMembers)))?.slots[0]?.volume?.disk;
+    return (await observe(name, from, parts(wellMembers)))?.instances[0]?.volume?.disk;
   };
   const inNode = (isNodeGone: boolean) => ({ kind: 'InNode', node: 'n1', isNodeGone });
   assert.deepEqual(await diskOf({ pods: [homeless], node: 'Absent' }), { ...inNode(true), isNodeDeleted: true });
@@ -179,7 +185,7 @@ test('a missing member gets the warning of its pod or its StatefulSet', async ()
   });
   const warningsWith = async (first: object) => {
     const observed = await observe(name, source({ pods: [first], claims: [] }), warned);
-    return observed?.slots.map(({ warning }) => warning?.message);
+    return observed?.instances.map(({ warning }) => warning?.message);
   };
   assert.deepEqual(await warningsWith(pod(0, 'Pending')), [secret, quota]);
   assert.deepEqual(await warningsWith(pod(0)), [undefined, quota], 'a pod that runs is past its warnings');
@@ -191,7 +197,7 @@ test('after a revert, a missing pod gets the refusal that still repeats', async 
     createEvent('FailedCreate', 'pods "db-1" is forbidden: new template', 2000),
   ];
   const observed = await observe(name, source({ pods: [pod(0)], claims: [] }), { ...parts(wellMembers), warningsOf });
-  assert.match(observed!.slots[1]!.warning!.message, /old template/);
+  assert.match(observed!.instances[1]!.warning!.message, /old template/);
 });
 
 test('a restorer that does not start gets the warning of its pod or its ReplicaSet', async () => {
@@ -225,13 +231,15 @@ test('kubectl rollout restart is observed on the StatefulSet and on pods created
   const made = { ...pod(1), metadata: { ...pod(1).metadata, annotations: restarted } };
   const observed = await observe(name, source({ statefulSets: [set], pods: [pod(0), made] }), parts(wellMembers));
   assert.equal(observed?.sets.Voters?.restartedAt, '2026-01-02T03:00:00Z');
-  const restartedPods = observed?.slots.flatMap((slot) => (slot.pod === null ? [] : [slot.pod.restartedAt]));
+  const restartedPods = observed?.instances.flatMap((instance) =>
+    instance.pod === null ? [] : [instance.pod.restartedAt],
+  );
   assert.deepEqual(restartedPods, [null, '2026-01-02T03:00:00Z']);
 });
 
 test("a different member that responds at a pod's address is not mistaken for it", async () => {
   const observed = await observe(name, source(), parts({ ...wellMembers, status: async () => status('other-0') }));
-  assert.equal(observed?.slots[0]?.report?.kind, 'Unreachable');
+  assert.equal(observed?.instances[0]?.report?.kind, 'Unreachable');
   assert.equal(observed?.configuration, null);
 });
 
@@ -250,7 +258,7 @@ test("a member's claim without labels is found by name", async () => {
   };
   const observed = await observe(name, from, parts(wellMembers));
   assert.deepEqual(asked, ['data-db-1', 'data-db-2']);
-  const labelled = observed?.slots.map(({ volume }) => volume?.isLabelled);
+  const labelled = observed?.instances.map(({ volume }) => volume?.isLabelled);
   assert.deepEqual(labelled, [true, false, true, true]);
 });
 
@@ -260,8 +268,8 @@ test('an unresponsive member is checked for whether it is still opening its data
   const asked = (isOpening: boolean) =>
     observe(name, source(), parts({ ...wellMembers, status: silent, isOpening: async () => isOpening }));
   const opening = { kind: 'Unreachable', error: 'it is still opening its data', isOpening: true };
-  assert.deepEqual((await asked(true))?.slots[0]?.report, opening);
-  assert.deepEqual((await asked(false))?.slots[0]?.report, { kind: 'Unreachable', error: 'connection refused' });
+  assert.deepEqual((await asked(true))?.instances[0]?.report, opening);
+  assert.deepEqual((await asked(false))?.instances[0]?.report, { kind: 'Unreachable', error: 'connection refused' });
 });
 
 test('the configuration is read only from members of the cluster in the status, leader first', async () => {

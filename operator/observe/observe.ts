@@ -24,8 +24,8 @@ import { viewBackupCheck } from './jobs/backup-check.ts';
 import { isRunning, type RaftBackupObject } from './jobs/backup-runs.ts';
 import { restorerPod, restorerView } from './jobs/restorer-view.ts';
 import { comparisonOf } from './members/hash-check.ts';
+import { listInstances } from './members/instances.ts';
 import { queryMembers, readConfiguration } from './members/query-members.ts';
-import { slotsOf } from './members/slots.ts';
 import { setView, volumeView } from './members/volume-view.ts';
 import { crowdedNode, lacksNodes, nodesFor } from './placement/critical-node.ts';
 import { type CheckDeletion, observeDeadNodes } from './placement/dead-nodes.ts';
@@ -46,11 +46,11 @@ import type {
   MonitoringContext,
   NodeView,
   Observed,
+  ObservedInstance,
   PodView,
   PodWarning,
   RestorerView,
   SetView,
-  Slot,
   TemplateTest,
   VolumeView,
 } from './types.ts';
@@ -121,17 +121,22 @@ export async function observe(name: ObjectName, source: Source, parts: ObserverP
   const members = await parts.membersOf(cluster);
   const responded = await queryMembers(
     members,
-    slotsOf(cluster, { sets, pods: podViews, volumes: volumeViews }),
+    listInstances(cluster, { sets, pods: podViews, volumes: volumeViews }),
     cluster.spec.tls.client.mode !== 'Disabled',
   );
   const nowMs = parts.clock.wallMs();
-  const slots = await Promise.all(
-    responded.map(async (slot): Promise<Slot> => {
-      const warning = await warningOf(slot, sets[slot.set], { nowMs, namespace: name.namespace }, parts.warningsOf);
-      return warning === undefined ? slot : { ...slot, warning };
+  const instances = await Promise.all(
+    responded.map(async (instance): Promise<ObservedInstance> => {
+      const warning = await warningOf(
+        instance,
+        sets[instance.set],
+        { nowMs, namespace: name.namespace },
+        parts.warningsOf,
+      );
+      return warning === undefined ? instance : { ...instance, warning };
     }),
   );
-  const reading = await readConfiguration(members, slots, cluster.status.clusterID);
+  const reading = await readConfiguration(members, instances, cluster.status.clusterID);
   return deepFreeze({
     nowMs,
     cluster,
@@ -145,14 +150,14 @@ export async function observe(name: ObjectName, source: Source, parts: ObserverP
     templateHashes: parts.templateHashes(cluster),
     settingsError: findSettingsError(cluster.spec),
     sets,
-    slots,
+    instances,
     ...reading,
-    criticalNode: await findCriticalNode(cluster, reading.configuration, slots, claims, source),
-    ...(await observeDeadNodes({ cluster, sets, slots, nowMs }, source, parts.checkDeletion)),
-    quorumZone: await findQuorumZone(reading.configuration?.members ?? [], slots, source),
-    comparison: comparisonOf(slots, cluster.status.clusterID, reading.configuration),
+    criticalNode: await findCriticalNode(cluster, reading.configuration, instances, claims, source),
+    ...(await observeDeadNodes({ cluster, sets, instances, nowMs }, source, parts.checkDeletion)),
+    quorumZone: await findQuorumZone(reading.configuration?.members ?? [], instances, source),
+    comparison: comparisonOf(instances, cluster.status.clusterID, reading.configuration),
     restorer: await viewRestorer(cluster, pods, parts.warningsOf),
-    ...(await observeOwnBackups({ cluster, sets, slots }, pods, source, parts)),
+    ...(await observeOwnBackups({ cluster, sets, instances }, pods, source, parts)),
     ...(parts.readTemplateTest && { templateTest: await parts.readTemplateTest(cluster) }),
     ...(parts.isSourceMarked && { isSourceMarked: parts.isSourceMarked(cluster) }),
     ...(parts.readFollowerExit && { followerExit: await parts.readFollowerExit(cluster) }),
@@ -175,7 +180,7 @@ export async function observe(name: ObjectName, source: Source, parts: ObserverP
 
 /** Why a pod does not start or is not created, if the pod's own status does not say. */
 async function warningOf(
-  { pod, volume, name, ordinal }: Slot,
+  { pod, volume, name, ordinal }: ObservedInstance,
   set: SetView | null,
   { nowMs, namespace }: { readonly nowMs: number; readonly namespace: string },
   warningsOf: WarningsOf,
@@ -212,7 +217,7 @@ async function viewRestorer(
 
 /** What the check for existing backups and a restore in place need. Neither costs a running cluster any request. */
 async function observeOwnBackups(
-  seen: Pick<Observed, 'cluster' | 'sets' | 'slots'>,
+  seen: Pick<Observed, 'cluster' | 'sets' | 'instances'>,
   pods: readonly Stored<Pod>[],
   source: Source,
   { backups, warningsOf, checkDeletion }: ObserverParts,
@@ -296,14 +301,16 @@ function once<T>(read: (name: string) => Promise<T>): (name: string) => Promise<
 async function findCriticalNode(
   { spec }: RaftCluster,
   configuration: ApiCluster | null,
-  slots: readonly Slot[],
+  instances: readonly ObservedInstance[],
   claims: readonly Stored<PersistentVolumeClaim>[],
   source: Source,
 ): Promise<CriticalNode | null> {
   const { members = [] } = configuration ?? {};
-  const crowded = crowdedNode(members, slots);
+  const crowded = crowdedNode(members, instances);
   if (crowded === null) return null;
-  const voters = slots.filter(({ name }) => members.some((member) => member.name === name && member.role === 'Voter'));
+  const voters = instances.filter(({ name }) =>
+    members.some((member) => member.name === name && member.role === 'Voter'),
+  );
   const taken = new Set(voters.flatMap(({ pod }) => pod?.node?.name ?? []));
   const nodes = await source.nodes();
   const candidateNodes = crowded.voters.map(async (name) => {

@@ -2,7 +2,7 @@
  * The frozen input of one reconciliation, read from Kubernetes and the members. `decide`, `resources` and `status` see
  * nothing else, so this one value is enough to reproduce a decision.
  *
- * A slot is the place for one member: an ordinal in one of the two StatefulSets. The slot's pod and volume can be
+ * An instance is the place for one member: an ordinal in one of the two StatefulSets. The instance's pod and volume can be
  * replaced, so the ordinal does not identify a member. A member is identified by its incarnation, the unique ID of the
  * data directory on its volume.
  */
@@ -39,8 +39,8 @@ export type Observed = {
   /** Why a member of the operator's version would reject `spec.config.settings`. */
   readonly settingsError?: string | undefined;
   readonly sets: Readonly<Record<SetName, SetView | null>>;
-  /** All slots that have a pod or a volume or are in a StatefulSet's range, sorted by set and ordinal. */
-  readonly slots: readonly Slot[];
+  /** All instances that have a pod or a volume or are in a StatefulSet's range, sorted by set and ordinal. */
+  readonly instances: readonly ObservedInstance[];
   /**
    * The members and their roles, read linearizably from the cluster whose ID is in the status. If the status has no ID,
    * they are read from the only cluster observed. Null if no member could respond.
@@ -263,7 +263,7 @@ export type SetView = {
   readonly isTerminating: boolean;
 };
 
-export type Slot = {
+export type ObservedInstance = {
   readonly set: SetName;
   readonly ordinal: number;
   /** The name of the pod and its member, such as NAME-0 or NAME-read-0. */
@@ -278,8 +278,8 @@ export type Slot = {
   readonly warning?: PodWarning;
 };
 
-/** The node of the slot's pod or, while no pod is scheduled, of its local disk. */
-export function findHomeNode({ pod, volume }: Pick<Slot, 'pod' | 'volume'>): NodeView | null {
+/** The node of the instance's pod or, while no pod is scheduled, of its local disk. */
+export function findHomeNode({ pod, volume }: Pick<ObservedInstance, 'pod' | 'volume'>): NodeView | null {
   return pod?.node ?? (volume?.disk.kind === 'InNode' ? volume.disk.host : null) ?? null;
 }
 
@@ -344,7 +344,7 @@ export type ContainerProblem = {
 export type TlsFailure = 'Certificate' | 'Closed';
 
 export type MemberReport =
-  | { readonly kind: 'Answered'; readonly status: ApiStatus }
+  | { readonly kind: 'Responded'; readonly status: ApiStatus }
   /** The member does not respond. `isOpening`: its health port reports that it is still opening its data. */
   | {
       readonly kind: 'Unreachable';

@@ -17,26 +17,26 @@ export type Effect =
   /** The RaftCluster is deleted, unless it has another finalizer. */
   | { readonly kind: 'ClusterGone' }
   /**
-   * The pods named in `slots` have accepted the bootstrap record, which defines a cluster of `members`. They bootstrap
-   * the cluster once they form a quorum.
+   * The pods named in `instances` have accepted the bootstrap record, which defines a cluster of `members`. They
+   * bootstrap the cluster once they form a quorum.
    */
   | {
       readonly kind: 'Formed';
       readonly record: ApiBootstrap;
       readonly members: readonly ApiMember[];
-      readonly slots: readonly string[];
+      readonly instances: readonly string[];
     }
   /** The configuration changes. `after` returns the new members, assigning `newId` to an added one. */
   | {
       readonly kind: 'MembersChanged';
       readonly after: (members: readonly ApiMember[], newId: number) => readonly ApiMember[];
     }
-  /** The member in the pod `slot` has joined the cluster and receives the leader's data. */
-  | { readonly kind: 'Joined'; readonly slot: string; readonly record: ApiJoin }
+  /** The member in the pod `instance` has joined the cluster and receives the leader's data. */
+  | { readonly kind: 'Joined'; readonly instance: string; readonly record: ApiJoin }
   | { readonly kind: 'LeaderChanged'; readonly to: number }
   | { readonly kind: 'AuthenticationSet'; readonly isEnabled: boolean }
-  /** The member in the pod `slot` keeps its data and becomes the only member of a cluster with this ID. */
-  | { readonly kind: 'QuorumRecovered'; readonly slot: string; readonly clusterId: string }
+  /** The member in the pod `instance` keeps its data and becomes the only member of a cluster with this ID. */
+  | { readonly kind: 'QuorumRecovered'; readonly instance: string; readonly clusterId: string }
   | { readonly kind: 'VolumesChanged'; readonly names: readonly string[]; readonly fields: Partial<VolumeView> }
   | { readonly kind: 'SetScaled'; readonly set: SetName; readonly replicas: number; readonly start: number }
   | { readonly kind: 'PodStopped'; readonly name: string }
@@ -57,12 +57,12 @@ export function effectOf(action: Action, cluster: Pick<RaftCluster['metadata'], 
     case 'RemoveFinalizer':
       return { kind: 'ClusterGone' };
     case 'Bootstrap': {
-      const { record, slots } = action;
+      const { record, instances } = action;
       const members = record.founders.map((initialMember): ApiMember => ({ ...initialMember, role: 'Voter' }));
-      return { kind: 'Formed', record, members, slots };
+      return { kind: 'Formed', record, members, instances };
     }
     case 'AddLearner': {
-      const { slot: name, peerAddress: peer_address, incarnation } = action;
+      const { instance: name, peerAddress: peer_address, incarnation } = action;
       const after = (members: readonly ApiMember[], id: number): readonly ApiMember[] => [
         ...members,
         { id, name, peer_address, incarnation, role: 'Learner' },
@@ -70,7 +70,7 @@ export function effectOf(action: Action, cluster: Pick<RaftCluster['metadata'], 
       return { kind: 'MembersChanged', after };
     }
     case 'Join':
-      return { kind: 'Joined', slot: action.slot, record: action.record };
+      return { kind: 'Joined', instance: action.instance, record: action.record };
     case 'Promote':
       return votesGiven([action.memberId]);
     case 'SetVoters':
@@ -82,7 +82,7 @@ export function effectOf(action: Action, cluster: Pick<RaftCluster['metadata'], 
     case 'SetAuthentication':
       return { kind: 'AuthenticationSet', isEnabled: action.isEnabled };
     case 'RecoverQuorum':
-      return { kind: 'QuorumRecovered', slot: action.slot, clusterId: action.clusterId };
+      return { kind: 'QuorumRecovered', instance: action.instance, clusterId: action.clusterId };
     case 'MarkVolume': {
       const { incarnation, clusterId, memberId, restoredFrom } = action;
       const home = `${cluster.namespace}/${cluster.name}`;
@@ -123,7 +123,7 @@ export function effectOf(action: Action, cluster: Pick<RaftCluster['metadata'], 
     case 'DeletePod':
       return { kind: 'PodStopped', name: action.pod.name };
     case 'LeaveServices':
-      return { kind: 'LeftServices', name: action.slot };
+      return { kind: 'LeftServices', name: action.instance };
     case 'SetFence':
     case 'DeleteSet':
     case 'RaiseRevision':

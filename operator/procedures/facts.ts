@@ -2,7 +2,7 @@
 
 import type { Rollout } from '../api/status.ts';
 import type { MemberStatus, RaftCluster, RaftClusterStatus } from '../api/types.ts';
-import type { Observed, Slot } from '../observe/types.ts';
+import type { Observed, ObservedInstance } from '../observe/types.ts';
 import type { Decision } from '../plan/decision.ts';
 import { type ClusterView, quorumOf } from '../view/cluster-view.ts';
 import { listUnreachableVoters } from '../view/connectivity.ts';
@@ -20,10 +20,10 @@ export type Facts = {
   readonly now: string;
   readonly members: readonly MemberStatus[];
   /**
-   * The slots (StatefulSet and ordinal) that should have a pod according to the spec; none while the cluster
+   * The instances (StatefulSet and ordinal) that should have a pod according to the spec; none while the cluster
    * hibernates.
    */
-  readonly wantedSlots: readonly Slot[];
+  readonly wantedInstances: readonly ObservedInstance[];
   readonly voters: Voters;
   /** The quorum recovery that is on offer or in progress. */
   readonly recovery: RaftClusterStatus['quorumRecovery'];
@@ -65,7 +65,8 @@ export function factsOf(
     previous,
     now: new Date(observed.nowMs).toISOString(),
     members,
-    wantedSlots: cluster.spec.replicas === 0 ? [] : observed.slots.filter(({ set, ordinal }) => ordinal < size[set]),
+    wantedInstances:
+      cluster.spec.replicas === 0 ? [] : observed.instances.filter(({ set, ordinal }) => ordinal < size[set]),
     voters: votersOf(view, previous, members),
     recovery: findRecovery(view, previous),
     outdated: outdatedIn(view, previous),

@@ -1,6 +1,6 @@
 /**
  * A rule is a pure function that handles one concern of a reconciliation and returns an `Outcome`. Rules run in the
- * order of rules.ts.
+ * order of decide/rules.ts.
  */
 import type { RaftClusterStatus } from '../api/types.ts';
 import type { Action, ActionEvent } from '../plan/actions.ts';

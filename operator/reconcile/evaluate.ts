@@ -69,7 +69,7 @@ export async function evaluate(
   const writes = due.filter((one) => memory.refusals.retryInMs(one, parts.clock.nowMs()) === 0);
   // If the cache lacks a pod's StatefulSet, it may only have lost its label. Its refusals then still apply.
   const isIncomplete =
-    source.isCached && observed.slots.some(({ set, pod }) => pod?.setUid != null && observed.sets[set] === null);
+    source.isCached && observed.instances.some(({ set, pod }) => pod?.setUid != null && observed.sets[set] === null);
   const hasForgotten =
     !isIncomplete &&
     [memory.refusals.keepOnly(due), forgetObsoleteActions(memory, decidedView.decision)].includes(true);

@@ -10,7 +10,7 @@ import { childMeta } from '../resources/child-meta.ts';
 import { findClaimLabels, inheritMetadata, type Metadata, metadataPatch } from '../resources/user-metadata.ts';
 
 export function pendingMetadata(
-  { cluster, slots }: Pick<Observed, 'cluster' | 'slots'>,
+  { cluster, instances }: Pick<Observed, 'cluster' | 'instances'>,
   caches: Pick<OperatorCaches, 'pods' | 'claims' | 'services'>,
 ): readonly MetadataUpdate[] {
   const { namespace, name, uid } = cluster.metadata;
@@ -24,7 +24,7 @@ export function pendingMetadata(
   const marker = caches.services.get(namespace, deletionMarker(name));
   return [
     ...(marker !== null && isOurs(marker.metadata, childMeta(cluster, name)) ? update(serviceKind, marker) : []),
-    ...slots.flatMap(({ pod, volume }) => [
+    ...instances.flatMap(({ pod, volume }) => [
       ...(pod === null ? [] : update(podKind, caches.pods.get(namespace, pod.name), cluster.spec.podTemplate)),
       ...(volume?.ownerUid === uid ? updateClaim(caches.claims.get(namespace, volume.name)) : []),
     ]),

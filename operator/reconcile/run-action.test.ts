@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { decide } from '../decide/decide.ts';
 import { KubeError } from '../kube/errors.ts';
-import { ledSlots, settledOf, volumeOf } from '../observe/testing/healthy.ts';
+import { ledInstances, settledOf, volumeOf } from '../observe/testing/healthy.ts';
 import { createLog } from '../telemetry/logging.ts';
 import { createOperatorMetrics } from '../telemetry/metrics.ts';
 import { ClusterMemory } from './cluster-memory.ts';
@@ -12,7 +12,11 @@ import { type RunActionParts, runAction } from './run-action.ts';
 
 /** A cluster in which one volume must grow. `patch` is what the API server does with that request. */
 function expanding(patch: () => Promise<unknown>) {
-  const observed = settledOf({}, {}, { slots: ledSlots([1, { volume: volumeOf(1, { requestedBytes: 2 ** 29 }) }]) });
+  const observed = settledOf(
+    {},
+    {},
+    { instances: ledInstances([1, { volume: volumeOf(1, { requestedBytes: 2 ** 29 }) }]) },
+  );
   const memory = new ClusterMemory(() => 1);
   const time = { ms: 0 };
   const clock = { nowMs: () => time.ms } as Parameters<typeof decideAgain>[2]['clock'];

@@ -11,19 +11,19 @@ import {
   configurationOf,
   decisionOf,
   image,
-  ledSlots,
+  instanceOf,
+  ledInstances,
   memberOf,
   observedOf,
   peerOf,
   podOf,
   reportedStatusOf,
   settledOf,
-  slotOf,
   startMs,
   volumeOf,
   votersSet,
 } from '../observe/testing/healthy.ts';
-import type { Observed, Slot, VolumeView } from '../observe/types.ts';
+import type { Observed, ObservedInstance, VolumeView } from '../observe/types.ts';
 import type { Decision } from '../plan/decision.ts';
 import { viewOf } from '../view/cluster-view.ts';
 import { statusOf } from './status-of.ts';
@@ -41,12 +41,12 @@ function statusAfterHealth(change: Partial<Observed>, decision: Decision = decis
   return statusOf(viewOf(observedOf({ nowMs: later(10), ...change })), decision, before);
 }
 
-function slotsWith(...changes: readonly [number, Partial<Slot>][]): Slot[] {
-  return [0, 1, 2].map((ordinal) => slotOf(ordinal, changes.find(([changed]) => changed === ordinal)?.[1]));
+function instancesWith(...changes: readonly [number, Partial<ObservedInstance>][]): ObservedInstance[] {
+  return [0, 1, 2].map((ordinal) => instanceOf(ordinal, changes.find(([changed]) => changed === ordinal)?.[1]));
 }
 
-const gone: Partial<Slot> = { pod: null, report: null };
-const unreachable: Partial<Slot> = { report: { kind: 'Unreachable', error: 'no answer' } };
+const gone: Partial<ObservedInstance> = { pod: null, report: null };
+const unreachable: Partial<ObservedInstance> = { report: { kind: 'Unreachable', error: 'no answer' } };
 
 test('members are outdated as soon as a new image is recorded', () => {
   const status = statusOf(viewOf(observedOf()), decisionOf(), { ...formed, image: 'quorate:1.1.0' });
@@ -57,14 +57,17 @@ test('members are outdated as soon as a new image is recorded', () => {
 test('an image becomes the last good image only when all members are healthy with it', () => {
   const cluster = clusterOf({}, { image: 'next', lastGoodImage: 'before' });
   const good = (change: Partial<Observed>, previous = cluster.status) =>
-    statusOf(viewOf(observedOf({ cluster, slots: ledSlots(), ...change })), decisionOf(), previous).lastGoodImage;
-  const withLast = (change: Partial<Slot>) => ({ slots: ledSlots().with(2, slotOf(2, change)) });
+    statusOf(viewOf(observedOf({ cluster, instances: ledInstances(), ...change })), decisionOf(), previous)
+      .lastGoodImage;
+  const withLast = (change: Partial<ObservedInstance>) => ({
+    instances: ledInstances().with(2, instanceOf(2, change)),
+  });
   assert.equal(good({}), 'next');
   assert.equal(good({}, { ...cluster.status, image: 'written down in this pass' }), 'next');
   assert.equal(good(withLast({ pod: podOf(2, { templateHash: 'before' }) })), 'before');
   assert.equal(good(withLast({ pod: podOf(2, { isReady: false }) })), 'before');
   assert.equal(good(withLast(gone)), 'before');
-  assert.equal(good({ slots: [], configuration: null }), 'before');
+  assert.equal(good({ instances: [], configuration: null }), 'before');
 });
 
 test('a healthy cluster has the expected status', () => {
@@ -123,9 +126,9 @@ test('a healthy cluster has the expected status', () => {
 test('the same observation yields an identical status later', () => {
   const first = statusOf(viewOf(observedOf()), decisionOf(), formed);
   const busy = [0, 1, 2].map((ordinal) =>
-    slotOf(ordinal, {
+    instanceOf(ordinal, {
       report: {
-        kind: 'Answered',
+        kind: 'Responded',
         status: reportedStatusOf(ordinal, {
           commit: 999,
           applied: 998,
@@ -136,12 +139,12 @@ test('the same observation yields an identical status later', () => {
       },
     }),
   );
-  const second = statusOf(viewOf(observedOf({ nowMs: later(3600), slots: busy })), decisionOf(), first);
+  const second = statusOf(viewOf(observedOf({ nowMs: later(3600), instances: busy })), decisionOf(), first);
   assert.deepEqual(second, first);
 });
 
 test('the status conforms to its schema', () => {
-  for (const change of [{}, { slots: slotsWith([1, gone]) }, { configuration: null, slots: [] }] as const) {
+  for (const change of [{}, { instances: instancesWith([1, gone]) }, { configuration: null, instances: [] }] as const) {
     const status = statusAfterHealth(change);
     assert.deepEqual(raftClusterStatus.parse(status), status);
   }
@@ -162,7 +165,11 @@ test('recorded intents are preserved', () => {
 
 test('lastTransitionTime changes only with the status of a condition', () => {
   const first = statusOf(viewOf(observedOf()), decisionOf(), formed);
-  const down = statusOf(viewOf(observedOf({ nowMs: later(10), slots: slotsWith([1, gone]) })), decisionOf(), first);
+  const down = statusOf(
+    viewOf(observedOf({ nowMs: later(10), instances: instancesWith([1, gone]) })),
+    decisionOf(),
+    first,
+  );
   const [ready, available] = [conditionIn(down, 'Ready'), conditionIn(down, 'Available')];
   assert.equal(ready.status, 'False');
   assert.equal(ready.lastTransitionTime, '2026-01-02T03:04:15.000Z');
@@ -170,7 +177,7 @@ test('lastTransitionTime changes only with the status of a condition', () => {
 });
 
 test('a member without a pod is lost from the time that this is first observed', () => {
-  const lost = statusAfterHealth({ slots: slotsWith([1, gone]) });
+  const lost = statusAfterHealth({ instances: instancesWith([1, gone]) });
   assert.partialDeepStrictEqual(lost.members?.[1], {
     name: 'db-1',
     ready: false,
@@ -178,7 +185,11 @@ test('a member without a pod is lost from the time that this is first observed',
     lostSince: '2026-01-02T03:04:15.000Z',
   });
   assert.equal(lost.voters, '2/3');
-  const still = statusOf(viewOf(observedOf({ nowMs: later(70), slots: slotsWith([1, gone]) })), decisionOf(), lost);
+  const still = statusOf(
+    viewOf(observedOf({ nowMs: later(70), instances: instancesWith([1, gone]) })),
+    decisionOf(),
+    lost,
+  );
   assert.equal(still.members?.[1]?.lostSince, '2026-01-02T03:04:15.000Z');
   const back = statusOf(viewOf(observedOf({ nowMs: later(80) })), decisionOf(), still);
   assert.equal(back.members?.[1]?.lostSince, undefined);
@@ -186,12 +197,14 @@ test('a member without a pod is lost from the time that this is first observed',
 
 test('a member with an empty volume is lost although its pod runs', () => {
   const parked = reportedStatusOf(2, { state: 'Parked', reason: 'NoData', incarnation: 'another' });
-  const status = statusAfterHealth({ slots: slotsWith([2, { report: { kind: 'Answered', status: parked } }]) });
+  const status = statusAfterHealth({
+    instances: instancesWith([2, { report: { kind: 'Responded', status: parked } }]),
+  });
   assert.equal(status.members?.[2]?.lostSince, '2026-01-02T03:04:15.000Z');
 });
 
 test('a pod that is not ready yet but votes is not lost', () => {
-  const status = statusAfterHealth({ slots: slotsWith([2, { pod: podOf(2, { isReady: false }) }]) });
+  const status = statusAfterHealth({ instances: instancesWith([2, { pod: podOf(2, { isReady: false }) }]) });
   assert.equal(status.members?.[2]?.lostSince, undefined);
   assert.equal(status.members?.[2]?.reason, 'NotReady');
 });
@@ -200,7 +213,7 @@ test('no member is lost in a hibernated cluster', () => {
   const status = statusAfterHealth({
     cluster: clusterOf({ replicas: 0 }),
     configuration: null,
-    slots: slotsWith([0, gone], [1, gone], [2, gone]),
+    instances: instancesWith([0, gone], [1, gone], [2, gone]),
   });
   assert.ok(status.members?.every(({ lostSince }) => lostSince === undefined));
   assert.equal(conditionIn(status, 'Ready').reason, 'Hibernating');
@@ -210,8 +223,8 @@ test('no member is lost in a hibernated cluster', () => {
 });
 
 test('a resuming cluster is not reported as broken', () => {
-  const slots = slotsWith([0, unreachable], [1, gone], [2, gone]);
-  const status = statusOf(viewOf(observedOf({ configuration: null, slots })), decisionOf({ action: 'Wait' }), {
+  const instances = instancesWith([0, unreachable], [1, gone], [2, gone]);
+  const status = statusOf(viewOf(observedOf({ configuration: null, instances })), decisionOf({ action: 'Wait' }), {
     ...formed,
     hibernation: { replicas: 3, readReplicas: 0 },
   });
@@ -220,23 +233,27 @@ test('a resuming cluster is not reported as broken', () => {
 });
 
 test('a short absence is not Degraded, a long one is', () => {
-  const lost = statusAfterHealth({ slots: slotsWith([1, gone]) });
+  const lost = statusAfterHealth({ instances: instancesWith([1, gone]) });
   assert.equal(conditionIn(lost, 'Degraded').status, 'False');
-  const still = statusOf(viewOf(observedOf({ nowMs: later(80), slots: slotsWith([1, gone]) })), decisionOf(), lost);
+  const still = statusOf(
+    viewOf(observedOf({ nowMs: later(80), instances: instancesWith([1, gone]) })),
+    decisionOf(),
+    lost,
+  );
   assert.deepEqual(conditionIn(still, 'Degraded').message, 'db-1 (PodMissing) is not participating.');
 });
 
 test('a permanent failure is Degraded immediately', () => {
   for (const reason of ['CrashLoopBackOff', 'ImagePullBackOff']) {
     const pod = podOf(1, { isReady: false, waitingReason: reason });
-    const status = statusAfterHealth({ slots: slotsWith([1, { pod, ...unreachable }]) });
+    const status = statusAfterHealth({ instances: instancesWith([1, { pod, ...unreachable }]) });
     assert.equal(conditionIn(status, 'Degraded').message, `db-1 (${reason}) is not participating.`);
   }
 });
 
 test('without quorum the cluster is not Available, and the unavailable members are named', () => {
-  const slots = slotsWith([1, gone], [2, gone]);
-  const status = statusAfterHealth({ configuration: null, configurationError: 'no quorum', slots });
+  const instances = instancesWith([1, gone], [2, gone]);
+  const status = statusAfterHealth({ configuration: null, configurationError: 'no quorum', instances });
   assert.equal(conditionIn(status, 'Available').reason, 'NoQuorum');
   assert.equal(
     conditionIn(status, 'Available').message,
@@ -248,11 +265,11 @@ test('without quorum the cluster is not Available, and the unavailable members a
 });
 
 test('without a configuration, a voter that lost its data still counts as a voter unless it was removed', () => {
-  const parked = (ordinal: number, reason: ParkedReason): Partial<Slot> => ({
-    report: { kind: 'Answered', status: reportedStatusOf(ordinal, { state: 'Parked', reason }) },
+  const parked = (ordinal: number, reason: ParkedReason): Partial<ObservedInstance> => ({
+    report: { kind: 'Responded', status: reportedStatusOf(ordinal, { state: 'Parked', reason }) },
   });
-  const slots = slotsWith([0, parked(0, 'NoData')], [1, parked(1, 'Damaged')], [2, parked(2, 'Removed')]);
-  const { members } = statusAfterHealth({ configuration: null, configurationError: 'no quorum', slots });
+  const instances = instancesWith([0, parked(0, 'NoData')], [1, parked(1, 'Damaged')], [2, parked(2, 'Removed')]);
+  const { members } = statusAfterHealth({ configuration: null, configurationError: 'no quorum', instances });
   assert.deepEqual(
     members?.map(({ role }) => role),
     ['Follower', 'Follower', 'None'],
@@ -260,14 +277,14 @@ test('without a configuration, a voter that lost its data still counts as a vote
 });
 
 test('ready members that the operator cannot reach are not reported as down', () => {
-  const slots = slotsWith([0, unreachable], [1, unreachable], [2, unreachable]);
-  const status = statusAfterHealth({ configuration: null, configurationError: 'timeout', slots });
+  const instances = instancesWith([0, unreachable], [1, unreachable], [2, unreachable]);
+  const status = statusAfterHealth({ configuration: null, configurationError: 'timeout', instances });
   assert.equal(conditionIn(status, 'Available').status, 'Unknown');
 });
 
 test('a permanent quorum loss names the survivors and the field to set', () => {
   const status = statusOf(
-    viewOf(observedOf({ configuration: null, slots: slotsWith([1, gone], [2, gone]) })),
+    viewOf(observedOf({ configuration: null, instances: instancesWith([1, gone], [2, gone]) })),
     decisionOf({ action: 'Wait' }),
     {
       ...formed,
@@ -298,7 +315,7 @@ test('an unchanged plan exceeds the progress deadline, which a spec change reset
 
 test('a hibernated cluster is never stuck', () => {
   const cluster = clusterOf({ replicas: 0 }, { hibernation: { replicas: 3, readReplicas: 0 } });
-  const asleep = { cluster, configuration: null, slots: slotsWith([0, gone], [1, gone], [2, gone]) };
+  const asleep = { cluster, configuration: null, instances: instancesWith([0, gone], [1, gone], [2, gone]) };
   const plan = decisionOf({
     action: 'Wait',
     reason: 'spec.replicas is 0: the pods are stopped, and the volumes are retained',
@@ -308,7 +325,7 @@ test('a hibernated cluster is never stuck', () => {
   assert.equal(conditionIn(late, 'Progressing').reason, 'Hibernating');
   assert.equal(conditionIn(late, 'Degraded').status, 'False');
   // A pod that does not stop makes it stuck.
-  const stopping = { ...asleep, slots: slotsWith([0, gone], [1, gone]) };
+  const stopping = { ...asleep, instances: instancesWith([0, gone], [1, gone]) };
   const before = statusOf(viewOf(observedOf(stopping)), plan, cluster.status);
   const stuck = statusOf(viewOf(observedOf({ ...stopping, nowMs: later(700) })), plan, before);
   assert.equal(conditionIn(stuck, 'Progressing').reason, 'DeadlineExceeded');
@@ -318,10 +335,10 @@ test('a cluster that waits only for its turn or for manual restarts is not stuck
   const turn = "waiting for a/b to be healthy with the operator's image";
   const left = 'spec.updateStrategy.type is Manual, so update db-0 yourself';
   const manual = clusterOf({ updateStrategy: { type: 'Manual' } });
-  const outdated = slotsWith([0, { pod: podOf(0, { templateHash: 'before' }) }]);
+  const outdated = instancesWith([0, { pod: podOf(0, { templateHash: 'before' }) }]);
   for (const [blocker, change] of [
     [turn, { rollingElsewhere: 'a/b', operatorImage: 'quorate:1.1.0' }],
-    [left, { cluster: manual, slots: outdated }],
+    [left, { cluster: manual, instances: outdated }],
   ] as const) {
     const since = (blockers: string[], seconds: number, before: RaftClusterStatus = formed) =>
       statusOf(
@@ -339,9 +356,9 @@ test('a cluster that waits only for its turn or for manual restarts is not stuck
 });
 
 test('a cluster that waits for both its turn and manual restarts is not stuck', () => {
-  const [first, ...others] = ledSlots();
-  const slots = [{ ...first!, pod: { ...first!.pod!, templateHash: 'before' } }, ...others];
-  const change = { slots, rollingElsewhere: 'a/b', operatorImage: 'quorate:1.1.0' };
+  const [first, ...others] = ledInstances();
+  const instances = [{ ...first!, pod: { ...first!.pod!, templateHash: 'before' } }, ...others];
+  const change = { instances, rollingElsewhere: 'a/b', operatorImage: 'quorate:1.1.0' };
   const observed = settledOf({ updateStrategy: { type: 'Manual' } }, formed, change);
   let status = observed.cluster.status;
   for (const seconds of [0, 700]) {
@@ -383,11 +400,11 @@ test('any other refused object never makes a cluster with up-to-date members unr
   assert.equal(conditionIn(late, 'Progressing').reason, 'Waiting');
   assert.equal(conditionIn(late, 'Degraded').reason, 'WriteRefused');
   assert.equal(conditionIn(late, 'Ready').status, 'True');
-  const outdated = slotsWith([0, { pod: podOf(0, { templateHash: 'before' }) }]);
+  const outdated = instancesWith([0, { pod: podOf(0, { templateHash: 'before' }) }]);
   for (const stuck of [
     after(700, {}, [text, 'volume data-db-0 cannot grow']),
     after(700, {}, [text], 'a linearizable read failed: nobody answers'),
-    after(700, { slots: outdated }, [text]),
+    after(700, { instances: outdated }, [text]),
   ]) {
     assert.equal(conditionIn(stuck, 'Progressing').reason, 'DeadlineExceeded');
   }
@@ -407,14 +424,14 @@ test('an unchanged plan keeps its timestamp', () => {
 });
 
 test('outdated pods are named, along with who must restart them', () => {
-  const slots = slotsWith(
+  const instances = instancesWith(
     [0, { pod: podOf(0, { templateHash: 'old' }) }],
     [2, { pod: podOf(2, { templateHash: 'old' }) }],
   );
-  const rolling = statusAfterHealth({ slots });
+  const rolling = statusAfterHealth({ instances });
   assert.equal(conditionIn(rolling, 'MembersUpToDate').message, 'db-0 and db-2 still run an outdated pod template.');
   assert.equal(conditionIn(rolling, 'Ready').reason, 'RollingOut');
-  const manual = statusAfterHealth({ slots, cluster: clusterOf({ updateStrategy: { type: 'Manual' } }) });
+  const manual = statusAfterHealth({ instances, cluster: clusterOf({ updateStrategy: { type: 'Manual' } }) });
   assert.equal(conditionIn(manual, 'Ready').reason, 'RestartPending');
 });
 
@@ -444,16 +461,16 @@ test('a cluster that waits for a maintenance window is ready, is not stuck, and 
 });
 
 test('pending, undersized, unexpandable, lost and full volumes are reported', () => {
-  const cases: readonly [string, Partial<Slot>, object][] = [
+  const cases: readonly [string, Partial<ObservedInstance>, object][] = [
     ['VolumeTerminating', { volume: volumeOf(1, { isTerminating: true }) }, {}],
     ['VolumePending', { volume: volumeOf(1, { phase: 'Pending' }) }, {}],
     ['Growing', {}, { storage: { size: '2Gi' } }],
     ['CannotGrow', { volume: volumeOf(1, { canExpand: false }) }, { storage: { size: '2Gi' } }],
     ['VolumeLost', { volume: volumeOf(1, { phase: 'Lost' }) }, {}],
-    ['NoSpace', { report: { kind: 'Answered', status: reportedStatusOf(1, { no_space: true }) } }, {}],
+    ['NoSpace', { report: { kind: 'Responded', status: reportedStatusOf(1, { no_space: true }) } }, {}],
   ];
-  for (const [reason, slot, spec] of cases) {
-    const status = statusAfterHealth({ cluster: clusterOf(spec), slots: slotsWith([1, slot]) });
+  for (const [reason, instance, spec] of cases) {
+    const status = statusAfterHealth({ cluster: clusterOf(spec), instances: instancesWith([1, instance]) });
     assert.equal(conditionIn(status, 'StorageReady').reason, reason);
     assert.equal(conditionIn(status, 'Ready').status, 'False');
   }
@@ -466,7 +483,7 @@ test("the user is not advised to lower the size if a new member's volume cannot 
   const status = statusAfterHealth({
     cluster: clusterOf({ replicas: 2, storage: { size: '10Gi' } }),
     configuration: configurationOf(1),
-    slots: [slotOf(0, { volume: volumeOf(0, large) }), slotOf(1, { volume: failed, report: null })],
+    instances: [instanceOf(0, { volume: volumeOf(0, large) }), instanceOf(1, { volume: failed, report: null })],
   });
   assert.equal(
     conditionIn(status, 'StorageReady').message,
@@ -480,7 +497,7 @@ test('an expansion that failed for some volumes can be reverted to a size above 
   const status = statusAfterHealth({
     cluster: clusterOf({ replicas: 2, storage: { size: '100Gi' } }),
     // The third member was scaled down, so its volume no longer needs to expand.
-    slots: [slotOf(0, { volume: grown }), slotOf(1, { volume: failed }), slotOf(2)],
+    instances: [instanceOf(0, { volume: grown }), instanceOf(1, { volume: failed }), instanceOf(2)],
   });
   assert.deepEqual([status.volumeSize, status.requestedSize], ['10Gi', '100Gi']);
   assert.equal(
@@ -491,8 +508,10 @@ test('an expansion that failed for some volumes can be reverted to a size above 
 
 test('volumes that are larger than the spec, or failed to grow beyond it, leave the cluster Ready', () => {
   const storageWith = (change: Partial<VolumeView>) => {
-    const slots = [0, 1, 2].map((n) => slotOf(n, { volume: volumeOf(n, { requestedBytes: 2 ** 31, ...change }) }));
-    const status = statusAfterHealth({ slots });
+    const instances = [0, 1, 2].map((n) =>
+      instanceOf(n, { volume: volumeOf(n, { requestedBytes: 2 ** 31, ...change }) }),
+    );
+    const status = statusAfterHealth({ instances });
     assert.equal(conditionIn(status, 'Ready').status, 'True');
     return conditionIn(status, 'StorageReady').message;
   };
@@ -502,8 +521,8 @@ test('volumes that are larger than the spec, or failed to grow beyond it, leave 
 
 test('a reused volume of another StorageClass is reported, and the cluster stays Ready', () => {
   const storageClass = { name: 'standard', isMissing: false };
-  const slots = [0, 1, 2].map((n) => slotOf(n, { volume: volumeOf(n, { storageClass }) }));
-  const statusWith = (storage: object) => statusAfterHealth({ cluster: clusterOf({ storage }), slots });
+  const instances = [0, 1, 2].map((n) => instanceOf(n, { volume: volumeOf(n, { storageClass }) }));
+  const statusWith = (storage: object) => statusAfterHealth({ cluster: clusterOf({ storage }), instances });
   const status = statusWith({ storageClassName: 'encrypted' });
   assert.match(conditionIn(status, 'StorageReady').message, /data-db-0 has the StorageClass standard, not encrypted/);
   assert.equal(conditionIn(status, 'Ready').status, 'True');
@@ -514,10 +533,10 @@ test('a reused volume of another StorageClass is reported, and the cluster stays
 test('another StorageClass names the command that moves the data, once there are three voters', () => {
   const storageClass = { name: 'standard', isMissing: false };
   const storageWith = (spec: object, claimClass = 'standard') => {
-    const slots = [0, 1, 2].map((n) => slotOf(n, { volume: volumeOf(n, { storageClass, canExpand: false }) }));
+    const instances = [0, 1, 2].map((n) => instanceOf(n, { volume: volumeOf(n, { storageClass, canExpand: false }) }));
     const sets = { Voters: { ...votersSet, claimClass }, Readers: null };
     const { reason, message } = conditionIn(
-      statusAfterHealth({ cluster: clusterOf(spec), sets, slots }),
+      statusAfterHealth({ cluster: clusterOf(spec), sets, instances }),
       'StorageReady',
     );
     return `${reason}: ${message}`;
@@ -533,25 +552,25 @@ test('another StorageClass names the command that moves the data, once there are
 
 test('a drain blocked by the budget is reported with its pod, node and cause', () => {
   const node = { ...podOf(1).node!, isCordoned: true };
-  const slots = slotsWith([0, gone], [1, { pod: podOf(1, { node }) }]);
+  const instances = instancesWith([0, gone], [1, { pod: podOf(1, { node }) }]);
   const pdb = { minAvailable: 2, disruptionsAllowed: 0 };
-  const blocked = conditionIn(statusAfterHealth({ slots, pdb }), 'DrainBlocked');
+  const blocked = conditionIn(statusAfterHealth({ instances, pdb }), 'DrainBlocked');
   assert.equal(blocked.status, 'True');
   assert.equal(
     blocked.message,
     'db-1 on node-1 cannot be evicted: 2 voters must stay available, and db-0 is not ready.',
   );
-  const allowed = conditionIn(statusAfterHealth({ slots, pdb: { ...pdb, disruptionsAllowed: 1 } }), 'DrainBlocked');
+  const allowed = conditionIn(statusAfterHealth({ instances, pdb: { ...pdb, disruptionsAllowed: 1 } }), 'DrainBlocked');
   assert.equal(allowed.status, 'False');
 });
 
 test('a pod that waits in its preStop hook is named', () => {
-  const slot: Partial<Slot> = {
+  const instance: Partial<ObservedInstance> = {
     pod: podOf(1, { deletionDueMs: later(60) }),
-    report: { kind: 'Answered', status: reportedStatusOf(1, { quorum_critical: true }) },
+    report: { kind: 'Responded', status: reportedStatusOf(1, { quorum_critical: true }) },
   };
   const { reason, message } = conditionIn(
-    statusAfterHealth({ slots: slotsWith([0, gone], [1, slot]) }),
+    statusAfterHealth({ instances: instancesWith([0, gone], [1, instance]) }),
     'DrainBlocked',
   );
   assert.equal(reason, 'QuorumCritical');
@@ -582,16 +601,16 @@ test("a refused write is reported with the API server's message and advice", () 
 
 test('data of another cluster is reported with its location', () => {
   const foreign = reportedStatusOf(2, { state: 'Parked', reason: 'ForeignCluster', cluster_id: 'bb' });
-  const slots = slotsWith([2, { report: { kind: 'Answered', status: foreign } }]);
-  const { status, message } = conditionIn(statusAfterHealth({ slots }), 'ClusterIDConsistent');
+  const instances = instancesWith([2, { report: { kind: 'Responded', status: foreign } }]);
+  const { status, message } = conditionIn(statusAfterHealth({ instances }), 'ClusterIDConsistent');
   assert.equal(status, 'False');
   assert.equal(message, `db-2 (cluster bb) does not belong to cluster ${clusterId}.`);
 });
 
 test('data from before a quorum recovery is expected until it is wiped', () => {
   const former = reportedStatusOf(2, { cluster_id: 'former' });
-  const slots = slotsWith([2, { report: { kind: 'Answered', status: former } }]);
-  const status = statusOf(viewOf(observedOf({ slots })), decisionOf(), {
+  const instances = instancesWith([2, { report: { kind: 'Responded', status: former } }]);
+  const status = statusOf(viewOf(observedOf({ instances })), decisionOf(), {
     ...formed,
     quorumRecovery: {
       nonce: 'n',
@@ -607,7 +626,10 @@ test('data from before a quorum recovery is expected until it is wiped', () => {
 
 test('a divergent member is reported with advice', () => {
   const comparison = { kind: 'Differs', members: ['db-1'], isDecided: true } as const;
-  const status = statusAfterHealth({ comparison, slots: slotsWith([1, { pod: podOf(1, { isReady: false }) }]) });
+  const status = statusAfterHealth({
+    comparison,
+    instances: instancesWith([1, { pod: podOf(1, { isReady: false }) }]),
+  });
   assert.equal(status.members?.[1]?.reason, 'DataDiffers');
   const { status: holds, reason, message } = conditionIn(status, 'DataConsistent');
   assert.deepEqual([holds, reason], ['False', 'MembersDiffer']);
@@ -645,7 +667,7 @@ test('the last consistency result holds until a member reports a new one', () =>
 test('scaling reports its progress', () => {
   const status = statusAfterHealth({
     cluster: clusterOf({ replicas: 5 }),
-    slots: [...slotsWith(), slotOf(3)],
+    instances: [...instancesWith(), instanceOf(3)],
     configuration: {
       ...configurationOf(3),
       members: [...configurationOf(3).members, memberOf(3, { role: 'Learner' })],
@@ -657,14 +679,14 @@ test('scaling reports its progress', () => {
   assert.equal(status.members?.[3]?.role, 'Learner');
   const shrinking = statusAfterHealth({
     cluster: clusterOf({ replicas: 1 }),
-    slots: slotsWith(),
+    instances: instancesWith(),
     configuration: configurationOf(3),
   });
   assert.equal(conditionIn(shrinking, 'Ready').reason, 'ScalingIn');
 });
 
 test('a member whose pod, volume and ordinal are all gone is listed while it is in the configuration', () => {
-  const status = statusAfterHealth({ slots: [slotOf(0), slotOf(1)], configuration: configurationOf(3) });
+  const status = statusAfterHealth({ instances: [instanceOf(0), instanceOf(1)], configuration: configurationOf(3) });
   assert.partialDeepStrictEqual(status.members?.[2], {
     name: 'db-2',
     memberID: '3',
@@ -684,9 +706,9 @@ test('a learner in another region does not count as a surplus read replica', () 
 });
 
 test('a scaled-down member is listed until its pod stops, not until its volume is deleted', () => {
-  const namesWith = (change: Partial<Slot>): string[] => {
-    const left = slotOf(3, { report: null, ...change });
-    const status = statusAfterHealth({ slots: [...slotsWith(), left], configuration: configurationOf(3) });
+  const namesWith = (change: Partial<ObservedInstance>): string[] => {
+    const left = instanceOf(3, { report: null, ...change });
+    const status = statusAfterHealth({ instances: [...instancesWith(), left], configuration: configurationOf(3) });
     return (status.members ?? []).map(({ name }) => name);
   };
   const deleted = volumeOf(3, { isTerminating: true });
@@ -697,28 +719,28 @@ test('a scaled-down member is listed until its pod stops, not until its volume i
 
 test('the leader is the one reported by the members with the latest term', () => {
   const stale = reportedStatusOf(0, { term: 3, leader: 1, role: 'Leader' });
-  const slots = slotsWith(
-    [0, { report: { kind: 'Answered', status: stale } }],
-    [1, { report: { kind: 'Answered', status: reportedStatusOf(1, { term: 4, leader: 2, role: 'Leader' }) } }],
+  const instances = instancesWith(
+    [0, { report: { kind: 'Responded', status: stale } }],
+    [1, { report: { kind: 'Responded', status: reportedStatusOf(1, { term: 4, leader: 2, role: 'Leader' }) } }],
   );
-  const status = statusAfterHealth({ slots });
+  const status = statusAfterHealth({ instances });
   assert.equal(status.leader, 'db-1');
   assert.equal(status.members?.[0]?.role, 'Follower');
 });
 
 test('the cluster version is the numerically lowest running version', () => {
-  const slots = slotsWith(
-    [0, { report: { kind: 'Answered', status: reportedStatusOf(0, { version: '1.10.0' }) } }],
-    [1, { report: { kind: 'Answered', status: reportedStatusOf(1, { version: '1.9.0' }) } }],
-    [2, { report: { kind: 'Answered', status: reportedStatusOf(2, { version: '1.9.0-rc.1' }) } }],
+  const instances = instancesWith(
+    [0, { report: { kind: 'Responded', status: reportedStatusOf(0, { version: '1.10.0' }) } }],
+    [1, { report: { kind: 'Responded', status: reportedStatusOf(1, { version: '1.9.0' }) } }],
+    [2, { report: { kind: 'Responded', status: reportedStatusOf(2, { version: '1.9.0-rc.1' }) } }],
   );
-  assert.equal(statusAfterHealth({ slots }).currentVersion, '1.9.0-rc.1');
+  assert.equal(statusAfterHealth({ instances }).currentVersion, '1.9.0-rc.1');
 });
 
 test('pausing, an even number of voters and missing CRDs are reported', () => {
   const status = statusAfterHealth({
     cluster: clusterOf({ replicas: 4, paused: true, monitoring: { podMonitor: 'Enabled' } }),
-    slots: [...slotsWith(), slotOf(3)],
+    instances: [...instancesWith(), instanceOf(3)],
     configuration: configurationOf(4),
     hasPodMonitors: false,
   });
@@ -737,7 +759,7 @@ test('pausing, an even number of voters and missing CRDs are reported', () => {
 
 test('a cluster reports its state before bootstrap', () => {
   const status = statusOf(
-    viewOf(observedOf({ cluster: clusterOf({}, {}), configuration: null, slots: [] })),
+    viewOf(observedOf({ cluster: clusterOf({}, {}), configuration: null, instances: [] })),
     decisionOf({ action: 'Wait', reason: 'waiting for all initial members', blockers: ['db-0 is not there'] }),
     {},
   );
@@ -791,11 +813,16 @@ test('the reason why a pod does not run is reported first, with the relevant spe
   });
   const silent = { ...peerOf(3), state: 'Probe' as const, last_contact_ms: null };
   const leader = reportedStatusOf(0, { peers: [peerOf(2), silent], last_index: 9 });
-  const outdated = { pod: podOf(0, { templateHash: 'before' }), report: { kind: 'Answered', status: leader } } as const;
-  const slots = ledSlots([0, outdated], [2, { pod, report: null }]);
+  const outdated = {
+    pod: podOf(0, { templateHash: 'before' }),
+    report: { kind: 'Responded', status: leader },
+  } as const;
+  const instances = ledInstances([0, outdated], [2, { pod, report: null }]);
   const lost = { name: 'db-2', role: 'Follower' as const, ready: false, lostSince: new Date(later(-60)).toISOString() };
   // The operator also has a newer image, which the cluster adopts once it is healthy.
-  const view = viewOf(settledOf({}, { members: [lost] }, { nowMs: later(10), slots, operatorImage: 'quorate:1.1.0' }));
+  const view = viewOf(
+    settledOf({}, { members: [lost] }, { nowMs: later(10), instances, operatorImage: 'quorate:1.1.0' }),
+  );
   const decision = decide(view);
   const cause = `pod db-2 cannot be scheduled (check spec.resources): ${errorMessage}`;
   assert.deepEqual(decision.plan.blockers, [cause, "the upgrade to the operator's image starts when db-2 is healthy"]);

@@ -141,9 +141,9 @@ function revertibleSize(facts: Facts): number | null {
   return Math.max(smallest, ...growing.map(({ requestedBytes }) => requestedBytes));
 }
 
-function volumesOf({ cluster, observed, wantedSlots }: Facts): readonly VolumeView[] {
-  const slots = cluster.spec.replicas === 0 ? observed.slots : wantedSlots;
-  return slots.flatMap(({ volume }) => volume ?? []);
+function volumesOf({ cluster, observed, wantedInstances }: Facts): readonly VolumeView[] {
+  const instances = cluster.spec.replicas === 0 ? observed.instances : wantedInstances;
+  return instances.flatMap(({ volume }) => volume ?? []);
 }
 
 /**
@@ -151,7 +151,7 @@ function volumesOf({ cluster, observed, wantedSlots }: Facts): readonly VolumeVi
  */
 function voterCount({ observed, voters }: Facts): number {
   if (observed.configuration !== null) return voters.names.length;
-  return observed.slots.filter(({ set, pod }) => set === 'Voters' && pod !== null).length;
+  return observed.instances.filter(({ set, pod }) => set === 'Voters' && pod !== null).length;
 }
 
 function conditionOf(type: ConditionType, facts: Facts, now: string): Condition {

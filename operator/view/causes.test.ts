@@ -7,17 +7,17 @@ import { assess } from '../gate/replacement.ts';
 import {
   clusterId,
   configurationOf,
+  instanceOf,
   memberOf,
   peerOf,
   podOf,
   reportedStatusOf,
   settledOf,
-  slotOf,
   startMs,
   volumeOf,
   votersSet,
 } from '../observe/testing/healthy.ts';
-import type { Disk, Observed, PodView, PodWarning, SetView, Slot } from '../observe/types.ts';
+import type { Disk, Observed, ObservedInstance, PodView, PodWarning, SetView } from '../observe/types.ts';
 import type { Cause, CausePolicy } from './causes.ts';
 import { type ClusterView, isoTime, viewOf } from './cluster-view.ts';
 import { diagnose } from './diagnosis.ts';
@@ -27,7 +27,7 @@ import { computeRevision } from './rollout-state.ts';
 type Observation = {
   readonly pod?: Partial<PodView>;
   readonly disk?: Disk;
-  readonly slot?: Partial<Slot>;
+  readonly instance?: Partial<ObservedInstance>;
   readonly peer?: Partial<ReturnType<typeof peerOf>>;
   readonly set?: Partial<SetView>;
   readonly status?: RaftClusterStatus;
@@ -41,14 +41,14 @@ function observe(change: Observation, lostForMs: number, healing: { deadNodeAfte
   const peers = [peerOf(2), { ...peerOf(3), last_contact_ms: null, ...change.peer }];
   const leader = reportedStatusOf(0, { peers, last_index: 9 });
   const pod = podOf(2, { isReady: false, createdMs: 0, readyChangedMs: startMs - 60_000, ...change.pod });
-  const slots = [
-    slotOf(0, { pod: podOf(0, { createdMs: 0 }), report: { kind: 'Answered', status: leader } }),
-    slotOf(1, { pod: podOf(1, { createdMs: 0 }) }),
-    slotOf(2, {
+  const instances = [
+    instanceOf(0, { pod: podOf(0, { createdMs: 0 }), report: { kind: 'Responded', status: leader } }),
+    instanceOf(1, { pod: podOf(1, { createdMs: 0 }) }),
+    instanceOf(2, {
       pod,
       volume: volumeOf(2, { disk: change.disk ?? { kind: 'OnNetwork' } }),
       report: null,
-      ...change.slot,
+      ...change.instance,
     }),
   ];
   const timers = { lostSince: since, diskLostSince: since, noContact: { term: 3, since } };
@@ -57,7 +57,7 @@ function observe(change: Observation, lostForMs: number, healing: { deadNodeAfte
       { healing },
       { members: [{ name: 'db-2', role: 'Follower', ready: false, ...timers }], ...change.status },
       {
-        slots,
+        instances,
         sets: { Voters: { ...votersSet, ...change.set }, Readers: null },
         successors: [{ name: 'db-2', lacks: null }],
         claimDeletions: [{ name: 'data-db-2', refusal: null }],
@@ -68,7 +68,7 @@ function observe(change: Observation, lostForMs: number, healing: { deadNodeAfte
 }
 
 const reporting = (status: Partial<ApiStatus> = {}): Observation => ({
-  slot: { report: { kind: 'Answered', status: reportedStatusOf(2, status) } },
+  instance: { report: { kind: 'Responded', status: reportedStatusOf(2, status) } },
 });
 const parked = (reason: NonNullable<ApiStatus['reason']>): Observation => reporting({ state: 'Parked', reason });
 const warned = (cause: PodWarning['cause']) => ({ warning: { cause, message: '', sinceMs: 0, lastMs: startMs } });
@@ -115,7 +115,7 @@ const table: Readonly<Record<Cause, Row>> = {
   ],
   SidecarFailing: [{ ...reporting(), pod: { waitingReason: 'CrashLoopBackOff' } }, 'Never', 'Never', 'Error'],
   CertificateError: [
-    { slot: { report: { kind: 'Unreachable', error: '', tlsFailure: 'Certificate' } } },
+    { instance: { report: { kind: 'Unreachable', error: '', tlsFailure: 'Certificate' } } },
     'Never',
     'Never',
     'Silent',
@@ -130,9 +130,9 @@ const table: Readonly<Record<Cause, Row>> = {
   NoLeader: [reporting({ leader: 0 }), 'Never', 'Never', 'Silent'],
   CatchingUp: [reporting(), 'Never', 'Never', 'Busy'],
 
-  Stopped: [{ slot: { pod: null }, set: { replicas: 2 } }, 'Never', 'AfterTimeout', null],
-  PodMissing: [{ slot: { pod: null } }, 'Never', 'Never', null],
-  PodRefused: [{ slot: { pod: null, ...warned('PodRefused') } }, 'Never', 'Never', 'Error'],
+  Stopped: [{ instance: { pod: null }, set: { replicas: 2 } }, 'Never', 'AfterTimeout', null],
+  PodMissing: [{ instance: { pod: null } }, 'Never', 'Never', null],
+  PodRefused: [{ instance: { pod: null, ...warned('PodRefused') } }, 'Never', 'Never', 'Error'],
   NodeLost: [{ pod: { node: deadNode } }, 'OnDeadNode', 'AfterTimeout', null],
   LocalDiskGone: [
     { pod: rejected, disk: { ...localDisk, isNodeGone: true } },
@@ -150,20 +150,20 @@ const table: Readonly<Record<Cause, Row>> = {
 
   ContainerError: [{ pod: { ...pending, waitingReason: 'ImagePullBackOff' } }, 'Never', 'Never', 'Error'],
   PullingImage: [{ pod: pending }, 'Never', 'Never', 'Loading'],
-  PodWaiting: [{ pod: pending, slot: warned('StorageDriver') }, 'Never', 'Never', 'Busy'],
+  PodWaiting: [{ pod: pending, instance: warned('StorageDriver') }, 'Never', 'Never', 'Busy'],
   PodMisplaced: [
-    { pod: pending, slot: warned('DiskMount'), disk: { ...localDisk, isPodElsewhere: true } },
+    { pod: pending, instance: warned('DiskMount'), disk: { ...localDisk, isPodElsewhere: true } },
     'Never',
     'Never',
     'Busy',
   ],
-  DiskFailing: [{ pod: pending, slot: warned('DiskMount') }, 'AfterTimeout', 'AfterTimeout', 'Busy'],
+  DiskFailing: [{ pod: pending, instance: warned('DiskMount') }, 'AfterTimeout', 'AfterTimeout', 'Busy'],
   FetchingBackup: [{ pod: fetching }, 'AfterTimeout', 'UnlessTemplate', 'Loading'],
-  FetchBlocked: [{ pod: fetching, slot: warned('Unknown') }, 'AfterTimeout', 'UnlessTemplate', 'Busy'],
+  FetchBlocked: [{ pod: fetching, instance: warned('Unknown') }, 'AfterTimeout', 'UnlessTemplate', 'Busy'],
 
   Crashing: [{ pod: { waitingReason: 'CrashLoopBackOff' } }, 'AfterTimeout', 'UnlessTemplate', 'Error'],
-  Opening: [{ slot: opening }, 'AfterTimeout', 'UnlessTemplate', 'Loading'],
-  OpeningImpeded: [{ slot: opening, pod: { oomKilledMs: startMs } }, 'Never', 'Never', 'Loading'],
+  Opening: [{ instance: opening }, 'AfterTimeout', 'UnlessTemplate', 'Loading'],
+  OpeningImpeded: [{ instance: opening, pod: { oomKilledMs: startMs } }, 'Never', 'Never', 'Loading'],
   Unresponsive: [{}, 'AfterTimeout', 'UnlessTemplate', 'Silent'],
   UnresponsiveImpeded: [{ pod: { oomKilledMs: startMs } }, 'Never', 'Never', 'Silent'],
 };

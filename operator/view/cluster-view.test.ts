@@ -5,7 +5,7 @@ import type { RaftClusterSpecInput } from '../api/types.ts';
 import { decide } from '../decide/decide.ts';
 import {
   configurationOf,
-  ledSlots,
+  ledInstances,
   memberOf,
   peerOf,
   podOf,
@@ -14,20 +14,20 @@ import {
   startMs,
   volumeOf,
 } from '../observe/testing/healthy.ts';
-import type { Observed, Slot } from '../observe/types.ts';
+import type { Observed, ObservedInstance } from '../observe/types.ts';
 import { statusOf } from '../status/status-of.ts';
 import { isMarkedEmpty, viewOf } from './cluster-view.ts';
 
 const stopping = { deletionDueMs: startMs + 30_000 };
-const reported = (ordinal: number, change: Parameters<typeof reportedStatusOf>[1]): Slot['report'] => ({
-  kind: 'Answered',
+const reported = (ordinal: number, change: Parameters<typeof reportedStatusOf>[1]): ObservedInstance['report'] => ({
+  kind: 'Responded',
   status: reportedStatusOf(ordinal, change),
 });
 
 /** Three voters whose leader, db-2, is terminating but still leads. */
 function withStoppingLeader(spec: RaftClusterSpecInput = {}, change: Partial<Observed> = {}): Observed {
   const target = { replicas: spec.replicas ?? 3, readReplicas: 0, generation: 1 };
-  const slots = ledSlots(
+  const instances = ledInstances(
     [0, { report: reported(0, { role: 'Follower', leader: 3 }) }],
     [1, { report: reported(1, { leader: 3 }) }],
     [
@@ -38,7 +38,7 @@ function withStoppingLeader(spec: RaftClusterSpecInput = {}, change: Partial<Obs
       },
     ],
   );
-  return settledOf(spec, { target }, { slots, configuration: configurationOf(3), ...change });
+  return settledOf(spec, { target }, { instances, configuration: configurationOf(3), ...change });
 }
 
 test('a terminating leader is still the leader for the rules and the status, but its Service has no endpoint', () => {
@@ -57,20 +57,21 @@ test('a terminating leader transfers leadership before a scale-down removes it',
 });
 
 test('a terminating leader still reports the progress of its followers', () => {
-  const { slots, configuration } = withStoppingLeader();
+  const { instances, configuration } = withStoppingLeader();
   assert.ok(configuration !== null);
   const behind = { ...peerOf(2), state: 'Probe' as const, match: 0 };
   const report = reported(2, { role: 'Leader', leader: 3, peers: [peerOf(1), behind], last_index: 9 });
-  const lagging = slots.map((slot) => (slot.name === 'db-2' ? { ...slot, report } : slot));
-  const health = viewOf(withStoppingLeader({}, { slots: lagging })).instances.map(({ isHealthy }) => isHealthy);
+  const lagging = instances.map((instance) => (instance.name === 'db-2' ? { ...instance, report } : instance));
+  const health = viewOf(withStoppingLeader({}, { instances: lagging })).instances.map(({ isHealthy }) => isHealthy);
   assert.deepEqual(health, [true, false, false]);
 });
 
 test('an unreachable leader is identified from the reports of the other members', () => {
-  const silent = withStoppingLeader().slots.map(
-    (slot): Slot => (slot.name === 'db-2' ? { ...slot, report: { kind: 'Unreachable', error: 'no answer' } } : slot),
+  const silent = withStoppingLeader().instances.map(
+    (instance): ObservedInstance =>
+      instance.name === 'db-2' ? { ...instance, report: { kind: 'Unreachable', error: 'no answer' } } : instance,
   );
-  const view = viewOf(withStoppingLeader({}, { slots: silent }));
+  const view = viewOf(withStoppingLeader({}, { instances: silent }));
   assert.equal(view.leader?.name, 'db-2');
   assert.deepEqual(
     view.instances.map(({ isHealthy }) => isHealthy),
@@ -80,16 +81,16 @@ test('an unreachable leader is identified from the reports of the other members'
   const learner = memberOf(1, { role: 'Learner' });
   const members = configurationOf(3).members.map((member) => (member.name === learner.name ? learner : member));
   const configuration = { ...configurationOf(3), members };
-  const { action, plan } = decide(viewOf(withStoppingLeader({}, { slots: silent, configuration })));
+  const { action, plan } = decide(viewOf(withStoppingLeader({}, { instances: silent, configuration })));
   assert.equal(action, null);
   assert.match(plan.blockers.join('; '), /db-1 must catch up before promotion/);
 });
 
 test('an empty member counts as marked only while a lasting claim has its incarnation', () => {
   const { cluster_id: _, ...status } = reportedStatusOf(2, { state: 'Parked', reason: 'NoData' });
-  const isMarked = (volume: Slot['volume']) => {
-    const slots = ledSlots([2, { volume, report: { kind: 'Answered', status } }]);
-    return isMarkedEmpty(viewOf(settledOf({}, {}, { slots })).instances[2]!);
+  const isMarked = (volume: ObservedInstance['volume']) => {
+    const instances = ledInstances([2, { volume, report: { kind: 'Responded', status } }]);
+    return isMarkedEmpty(viewOf(settledOf({}, {}, { instances })).instances[2]!);
   };
   assert.equal(isMarked(volumeOf(2)), true);
   assert.equal(isMarked(volumeOf(2, { incarnation: 'another' })), false);

@@ -12,8 +12,8 @@ import type { RaftCluster, RaftClusterSpec, RaftClusterStatus } from '../api/typ
 import type { Observed, PodView, PodWarning, SetView, TlsFailure, VolumeView } from '../observe/types.ts';
 
 /**
- * A slot and the member of the same name in the Raft configuration. A slot is one StatefulSet ordinal with its pod and
- * volume.
+ * One StatefulSet ordinal with its pod, its volume, and the member of the same name. In the operator's code, a `member`
+ * is only an entry of the Raft configuration, and an instance may have none.
  */
 export type Instance = {
   readonly set: SetName;
@@ -36,13 +36,13 @@ export type Instance = {
   /** Whether the member is running and still opening its data. */
   readonly isOpening: boolean;
   /**
-   * The incarnation (data directory ID) of the slot's data. It comes from the member's report, or else from the
+   * The incarnation (data directory ID) of the instance's data. It comes from the member's report, or else from the
    * annotation on the volume.
    */
   readonly incarnation: string | null;
-  /** The member with this slot's name in the Raft configuration. That member's data may be elsewhere or lost. */
+  /** The member with this instance's name in the Raft configuration. That member's data may be elsewhere or lost. */
   readonly member: ApiMember | null;
-  /** Whether this slot holds the data of `member`. */
+  /** Whether this instance holds the data of `member`. */
   readonly isMember: boolean;
   /** Whether the pod was created from an older template. A terminating pod does not count as outdated. */
   readonly isOutdated: boolean;
@@ -50,12 +50,12 @@ export type Instance = {
    * Whether the member has its data directory, is serving, knows a leader, and has caught up. The last check is skipped
    * if the leader does not respond.
    */
-  readonly isThere: boolean;
+  readonly isInService: boolean;
   /** Whether the member's data differs from the majority's. It still votes, but must not be a source of data. */
   readonly differs: boolean;
-  /** Whether `isThere` holds and the member's data is not known to differ. */
+  /** Whether `isInService` holds and the member's data is not known to differ. */
   readonly isHealthy: boolean;
-  /** Whether the slot's ordinal is below the target size. */
+  /** Whether the instance's ordinal is below the target size. */
   readonly isWanted: boolean;
 };
 
@@ -102,23 +102,26 @@ export function viewOf(observed: Observed): ClusterView {
     Voters: status.target?.replicas ?? spec.replicas,
     Readers: status.target?.readReplicas ?? spec.readReplicas,
   };
-  const slots = [...observed.slots.map(instanceOf), ...instancesWithoutSlot(observed)];
-  const leader = leaderOf(slots, configuration);
-  const instances = slots.map((slot): Instance => {
-    const member = configuration?.members.find(({ name }) => name === slot.name) ?? null;
-    const isMember = member !== null && member.incarnation === slot.incarnation;
-    const isThere =
-      isMember && !isDirectoryDeleted(slot) && serves(slot.status) && keepsUp(member.id, reportOfLeader(leader), spec);
-    const differs = observed.comparison.kind === 'Differs' && observed.comparison.members.includes(slot.name);
+  const bare = [...observed.instances.map(bareInstanceOf), ...unobservedInstances(observed)];
+  const leader = leaderOf(bare, configuration);
+  const instances = bare.map((instance): Instance => {
+    const member = configuration?.members.find(({ name }) => name === instance.name) ?? null;
+    const isMember = member !== null && member.incarnation === instance.incarnation;
+    const isInService =
+      isMember &&
+      !isDirectoryDeleted(instance) &&
+      serves(instance.status) &&
+      keepsUp(member.id, reportOfLeader(leader), spec);
+    const differs = observed.comparison.kind === 'Differs' && observed.comparison.members.includes(instance.name);
     return {
-      ...slot,
+      ...instance,
       member,
       isMember,
-      isOutdated: isOutdated(slot, observed),
-      isThere,
+      isOutdated: isOutdated(instance, observed),
+      isInService,
       differs,
-      isHealthy: isThere && !differs,
-      isWanted: slot.ordinal < target[slot.set],
+      isHealthy: isInService && !differs,
+      isWanted: instance.ordinal < target[instance.set],
     };
   });
   return {
@@ -215,7 +218,7 @@ export function isMarkedEmpty(instance: Instance): boolean {
   );
 }
 
-/** The slots of learners that are waiting for promotion to voter. */
+/** The instances of learners that are waiting for promotion to voter. */
 export function pendingVoters(view: ClusterView): readonly Instance[] {
   return instancesOf(view, 'Voters').filter(({ member }) => member?.role === 'Learner');
 }
@@ -266,12 +269,12 @@ export function isoTime(ms: number): string {
 
 type BareInstance = Omit<
   Instance,
-  'member' | 'isMember' | 'isOutdated' | 'isThere' | 'differs' | 'isHealthy' | 'isWanted'
+  'member' | 'isMember' | 'isOutdated' | 'isInService' | 'differs' | 'isHealthy' | 'isWanted'
 >;
 
-function instanceOf(slot: Observed['slots'][number]): BareInstance {
-  const { set, ordinal, name, peerAddress, pod, volume, report, warning = null } = slot;
-  const reported = report?.kind === 'Answered' ? report.status : null;
+function bareInstanceOf(instance: Observed['instances'][number]): BareInstance {
+  const { set, ordinal, name, peerAddress, pod, volume, report, warning = null } = instance;
+  const reported = report?.kind === 'Responded' ? report.status : null;
   const status = pod === null || pod.deletionDueMs !== null ? null : reported;
   const marked = volume === null || volume.isTerminating ? null : volume.incarnation;
   const error = report?.kind === 'Unreachable' ? report.error : null;
@@ -295,13 +298,13 @@ function instanceOf(slot: Observed['slots'][number]): BareInstance {
   };
 }
 
-/** Instances for members of the Raft configuration that have no slot: no pod, no volume and no StatefulSet ordinal. */
-function instancesWithoutSlot({ cluster, configuration, slots }: Observed): readonly BareInstance[] {
+/** Instances for members of the Raft configuration that have no pod, no volume and no StatefulSet ordinal. */
+function unobservedInstances({ cluster, configuration, instances }: Observed): readonly BareInstance[] {
   const { name, namespace } = cluster.metadata;
   return (configuration?.members ?? []).flatMap((member) => {
-    if (slots.some((slot) => slot.name === member.name)) return [];
-    const instance = parsePodName(name, member.name);
-    if (instance === null) return [];
+    if (instances.some((instance) => instance.name === member.name)) return [];
+    const position = parsePodName(name, member.name);
+    if (position === null) return [];
     const peerAddress = `${podHost(peerService(cluster), namespace, member.name)}:${ports.peer}`;
     const nothing = {
       pod: null,
@@ -313,7 +316,7 @@ function instancesWithoutSlot({ cluster, configuration, slots }: Observed): read
       warning: null,
       isOpening: false,
     };
-    return [{ ...instance, name: member.name, peerAddress, ...nothing, incarnation: null }];
+    return [{ ...position, name: member.name, peerAddress, ...nothing, incarnation: null }];
   });
 }
 
@@ -346,7 +349,7 @@ function keepsUp(memberId: number, leader: ApiStatus | null, { config }: RaftClu
   const progress = leader.peers?.find(({ id }) => id === memberId);
   if (progress === undefined) return false;
   const silenceMs = Math.max(MAX_SILENCE_MS, MAX_SILENT_HEARTBEATS * config.heartbeatIntervalMilliseconds);
-  const isHeard = progress.last_contact_ms !== null && progress.last_contact_ms <= silenceMs;
+  const isInContact = progress.last_contact_ms !== null && progress.last_contact_ms <= silenceMs;
   const lag = (leader.last_index ?? 0) - progress.match;
-  return isHeard && progress.state === 'Replicate' && lag <= MAX_LAG_ENTRIES;
+  return isInContact && progress.state === 'Replicate' && lag <= MAX_LAG_ENTRIES;
 }

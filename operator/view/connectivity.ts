@@ -85,7 +85,7 @@ export function unreachableAdvice(unreachable: readonly Instance[]): readonly st
   ];
 }
 
-export function isHeardByLeader({ leader }: ClusterView, { id }: ApiMember): boolean {
+export function isInContactWithLeader({ leader }: ClusterView, { id }: ApiMember): boolean {
   const contactMs = reportOfLeader(leader)?.peers?.find((peer) => peer.id === id)?.last_contact_ms ?? null;
   return contactMs !== null && contactMs < 10_000;
 }
@@ -94,7 +94,7 @@ export function isHeardByLeader({ leader }: ClusterView, { id }: ApiMember): boo
 export function isIsolated(view: ClusterView, { pod, status, member }: Instance): boolean {
   if (member === null || pod === null || pod.isReady || status === null || status.state === 'Parked') return false;
   const unreadyMs = view.nowMs - (pod.readyChangedMs ?? pod.createdMs);
-  return (status.leader ?? 0) === 0 && !isHeardByLeader(view, member) && unreadyMs >= LEADERLESS_MS;
+  return (status.leader ?? 0) === 0 && !isInContactWithLeader(view, member) && unreadyMs >= LEADERLESS_MS;
 }
 
 export function isolationAdvice({ name }: Instance): string {

@@ -5,7 +5,7 @@
 import type { MemberStatus } from '../api/types.ts';
 import { findHomeNode } from '../observe/types.ts';
 import { type ClusterView, type Instance, isoTime, quorumOf, reportOfLeader } from './cluster-view.ts';
-import { isHeardByLeader } from './connectivity.ts';
+import { isInContactWithLeader } from './connectivity.ts';
 import { runnableSinceMs } from './lost-members.ts';
 
 /** Followers rarely talk to each other, so a new leader's lack of contact says nothing at first. */
@@ -51,7 +51,8 @@ export function trackNoContact(view: ClusterView, instance: Instance): MemberSta
   // If each failed poll restarted the wait, a busy leader could postpone the replacement indefinitely.
   if (term === undefined || view.configuration === null)
     return recorded !== undefined && hasLeaderInTerm(view, recorded.term) ? recorded : undefined;
-  if (member === null || findSilenceMs(view, instance) === undefined || isHeardByLeader(view, member)) return undefined;
+  if (member === null || findSilenceMs(view, instance) === undefined || isInContactWithLeader(view, member))
+    return undefined;
   return recorded?.term === term ? recorded : { term, since: isoTime(view.nowMs) };
 }
 

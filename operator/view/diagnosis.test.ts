@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ledSlots, podOf, settledOf, startMs, volumeOf } from '../observe/testing/healthy.ts';
-import type { PodView, Slot } from '../observe/types.ts';
+import { ledInstances, podOf, settledOf, startMs, volumeOf } from '../observe/testing/healthy.ts';
+import type { ObservedInstance, PodView } from '../observe/types.ts';
 import type { Cause } from './causes.ts';
 import { viewOf } from './cluster-view.ts';
 import { diagnose } from './diagnosis.ts';
 
-function findCause(pod: Partial<PodView>, slot: Partial<Slot> = {}): Cause {
-  const slots = ledSlots([2, { pod: podOf(2, { isReady: false, ...pod }), report: null, ...slot }]);
-  const view = viewOf(settledOf({}, {}, { slots }));
+function findCause(pod: Partial<PodView>, instance: Partial<ObservedInstance> = {}): Cause {
+  const instances = ledInstances([2, { pod: podOf(2, { isReady: false, ...pod }), report: null, ...instance }]);
+  const view = viewOf(settledOf({}, {}, { instances }));
   return diagnose(view, view.instances[2]!).cause;
 }
 
@@ -27,15 +27,16 @@ test('a terminating pod protects its data only on a node that is known to be rea
 test('a symptom that protects the data precedes one that blames the disk', () => {
   const warning = { cause: 'DiskMount', message: '', sinceMs: 0, lastMs: startMs } as const;
   const opening = { kind: 'Unreachable', error: '', isOpening: true } as const;
-  const cases: readonly (readonly [Partial<PodView>, Partial<Slot>, alone: Cause, afterOomKill: Cause])[] = [
-    [{ waitingReason: 'CrashLoopBackOff' }, {}, 'Crashing', 'ContainerError'],
-    [{ phase: 'Pending' }, { warning }, 'DiskFailing', 'PodWaiting'],
-    [{}, { report: opening }, 'Opening', 'OpeningImpeded'],
-    [{}, {}, 'Unresponsive', 'UnresponsiveImpeded'],
-  ];
-  for (const [pod, slot, alone, afterOomKill] of cases) {
-    assert.equal(findCause(pod, slot), alone);
-    assert.equal(findCause({ ...pod, oomKilledMs: startMs }, slot), afterOomKill);
+  const cases: readonly (readonly [Partial<PodView>, Partial<ObservedInstance>, alone: Cause, afterOomKill: Cause])[] =
+    [
+      [{ waitingReason: 'CrashLoopBackOff' }, {}, 'Crashing', 'ContainerError'],
+      [{ phase: 'Pending' }, { warning }, 'DiskFailing', 'PodWaiting'],
+      [{}, { report: opening }, 'Opening', 'OpeningImpeded'],
+      [{}, {}, 'Unresponsive', 'UnresponsiveImpeded'],
+    ];
+  for (const [pod, instance, alone, afterOomKill] of cases) {
+    assert.equal(findCause(pod, instance), alone);
+    assert.equal(findCause({ ...pod, oomKilledMs: startMs }, instance), afterOomKill);
   }
 });
 

@@ -36,7 +36,7 @@ export function isKnownToRun(instance: Instance): boolean {
   return instance.status !== null || hasCertificateError(instance);
 }
 
-/** Null unless the slot is known to lack the data with which its member is registered. */
+/** Null unless the instance is known to lack the data with which its member is registered. */
 function findDataLoss(view: ClusterView, instance: Instance): Cause | null {
   const { member, status, incarnation } = instance;
   if (member === null) return null;

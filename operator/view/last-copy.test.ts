@@ -1,13 +1,20 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { RaftClusterStatus } from '../api/types.ts';
-import { clusterId, ledSlots, memberOf, reportedStatusOf, settledOf, volumeOf } from '../observe/testing/healthy.ts';
-import type { Observed, Slot } from '../observe/types.ts';
+import {
+  clusterId,
+  ledInstances,
+  memberOf,
+  reportedStatusOf,
+  settledOf,
+  volumeOf,
+} from '../observe/testing/healthy.ts';
+import type { Observed, ObservedInstance } from '../observe/types.ts';
 import { instanceNamed, viewOf } from './cluster-view.ts';
 import { hasLastingCopy, holdsVoterData } from './last-copy.ts';
 
-function third(slot: Partial<Slot>, change: Partial<Observed> = {}, status: RaftClusterStatus = {}) {
-  const view = viewOf(settledOf({}, status, { slots: ledSlots([2, slot]), ...change }));
+function third(instance: Partial<ObservedInstance>, change: Partial<Observed> = {}, status: RaftClusterStatus = {}) {
+  const view = viewOf(settledOf({}, status, { instances: ledInstances([2, instance]), ...change }));
   return [view, instanceNamed(view, 'db-2')!] as const;
 }
 
@@ -16,8 +23,8 @@ const noQuorum = { configuration: null };
 test("a missing or lost volume, and a read replica's, hold no voter's data", () => {
   for (const change of [{}, noQuorum]) {
     assert.ok(holdsVoterData(...third({}, change)));
-    for (const slot of [{ volume: null }, { volume: volumeOf(2, { phase: 'Lost' }) }, { set: 'Readers' }] as const)
-      assert.equal(holdsVoterData(...third(slot, change)), false, JSON.stringify(slot));
+    for (const instance of [{ volume: null }, { volume: volumeOf(2, { phase: 'Lost' }) }, { set: 'Readers' }] as const)
+      assert.equal(holdsVoterData(...third(instance, change)), false, JSON.stringify(instance));
   }
 });
 
@@ -45,7 +52,7 @@ test('a copy does not last if it is damaged, or ends with its pod', () => {
   assert.ok(hasLastingCopy(...third({})));
   for (const report of [{ reason: 'Damaged' }, { data_directory_deleted: true }] as const) {
     const status = reportedStatusOf(2, report);
-    assert.equal(hasLastingCopy(...third({ report: { kind: 'Answered', status } })), false);
+    assert.equal(hasLastingCopy(...third({ report: { kind: 'Responded', status } })), false);
   }
   assert.equal(hasLastingCopy(...third({ volume: volumeOf(2, { isTerminating: true }) })), false);
 });

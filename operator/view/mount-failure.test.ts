@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import type { KubeApi } from '../kube/types.ts';
 import { explainPending } from '../observe/pods/pod-causes.ts';
 import { Warnings } from '../observe/pods/warning-events.ts';
-import { ledSlots, podOf, settledOf, startMs } from '../observe/testing/healthy.ts';
+import { ledInstances, podOf, settledOf, startMs } from '../observe/testing/healthy.ts';
 import { isoTime, viewOf } from './cluster-view.ts';
 import { isDiskAtFault } from './mount-failure.ts';
 
@@ -31,9 +31,9 @@ async function isBlamedAt(seconds: number, ...items: object[]): Promise<boolean>
   const events = await new Warnings(api, { wallMs: () => nowMs }).of({ namespace: 'apps', by: { uid: 'u' } });
   const warning = explainPending(events, 'pvc-1');
   const pod = podOf(2, { isReady: false, phase: 'Pending', createdMs: startMs });
-  const slots = ledSlots([2, { pod, report: null, ...(warning && { warning }) }]);
+  const instances = ledInstances([2, { pod, report: null, ...(warning && { warning }) }]);
   const members = [{ name: 'db-2', role: 'Follower' as const, ready: false, lostSince: isoTime(startMs) }];
-  const view = viewOf(settledOf({}, { members }, { slots, nowMs }));
+  const view = viewOf(settledOf({}, { members }, { instances, nowMs }));
   return isDiskAtFault(view, view.instances[2]!);
 }
 

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { decide } from '../decide/decide.ts';
-import { clusterOf, observedOf, podOf, slotOf, votersSet } from '../observe/testing/healthy.ts';
+import { clusterOf, instanceOf, observedOf, podOf, votersSet } from '../observe/testing/healthy.ts';
 import { warnPending, warnRefused } from '../observe/testing/warnings.ts';
 import { viewOf } from './cluster-view.ts';
 import { lacksObject, whyUnresponsive } from './pod-diagnosis.ts';
@@ -17,10 +17,10 @@ test('the plan points to the relevant events for a pod that is not created or do
         cluster: { ...cluster, metadata: { ...cluster.metadata, finalizers: ['quorate.dev/volumes'] } },
         configuration: null,
         sets: { Voters: votersSet, Readers: null },
-        slots: [
-          slotOf(0, { pod: null, volume: null, report: null }),
-          slotOf(1, { pod: podOf(1, { phase: 'Pending', isReady: false }), volume: null, report: null }),
-          slotOf(2, { volume: null, report: { kind: 'Unreachable', error: 'connection refused' } }),
+        instances: [
+          instanceOf(0, { pod: null, volume: null, report: null }),
+          instanceOf(1, { pod: podOf(1, { phase: 'Pending', isReady: false }), volume: null, report: null }),
+          instanceOf(2, { volume: null, report: { kind: 'Unreachable', error: 'connection refused' } }),
         ],
       }),
     ),
@@ -37,9 +37,9 @@ test('a Kubernetes warning is quoted directly instead of pointing to events', ()
   const { instances } = viewOf(
     observedOf({
       configuration: null,
-      slots: [
-        slotOf(0, { pod: null, report: null, warning: warnRefused(warnings[0]!) }),
-        slotOf(1, {
+      instances: [
+        instanceOf(0, { pod: null, report: null, warning: warnRefused(warnings[0]!) }),
+        instanceOf(1, {
           pod: podOf(1, { phase: 'Pending', isReady: false }),
           report: null,
           warning: warnPending('FailedMount', warnings[1]!),

@@ -8,17 +8,17 @@ import { decide } from '../decide/decide.ts';
 import {
   clusterOf,
   configurationOf,
-  ledSlots,
+  instanceOf,
+  ledInstances,
   memberOf,
   peerOf,
   podOf,
   reportedStatusOf,
   settledOf,
-  slotOf,
   volumeOf,
   votersSet,
 } from '../observe/testing/healthy.ts';
-import type { PodView, Slot } from '../observe/types.ts';
+import type { ObservedInstance, PodView } from '../observe/types.ts';
 import { viewOf } from './cluster-view.ts';
 
 const refusal = (kind: string, task: RefusedWrite['task'] = 'change', name = 'db'): RefusedWrite => ({
@@ -31,8 +31,8 @@ const refusal = (kind: string, task: RefusedWrite['task'] = 'change', name = 'db
 const outdated: Partial<PodView> = { templateHash: 'before', readyChangedMs: 0 };
 
 function withPods(pods: readonly Partial<PodView>[], refused: readonly RefusedWrite[]) {
-  const slots = ledSlots(...pods.map((pod, n): [number, { pod: PodView }] => [n, { pod: podOf(n, pod) }]));
-  return decide(viewOf(settledOf({}, {}, { slots, refused })));
+  const instances = ledInstances(...pods.map((pod, n): [number, { pod: PodView }] => [n, { pod: podOf(n, pod) }]));
+  return decide(viewOf(settledOf({}, {}, { instances, refused })));
 }
 
 test("an otherwise idle plan waits and reports the object and the API server's message", () => {
@@ -56,12 +56,12 @@ test('a rollout proceeds without a PodMonitor, but waits for the disruption budg
 
 test('a refused read replica label blocks a rollout only if the budget counts the pod as a voter', () => {
   const withReader = (roleLabel: string | null) => {
-    const pods = [0, 1, 2].map((n): [number, Partial<Slot>] => [n, { pod: podOf(n, outdated) }]);
+    const pods = [0, 1, 2].map((n): [number, Partial<ObservedInstance>] => [n, { pod: podOf(n, outdated) }]);
     const name = 'db-read-0';
     const pod = podOf(0, { name, readyChangedMs: 0, roleLabel });
-    const reader = slotOf(0, { set: 'Readers', name, pod, volume: null, report: null });
+    const reader = instanceOf(0, { set: 'Readers', name, pod, volume: null, report: null });
     const refused = [refusal('Pod', 'label', name)];
-    return decide(viewOf(settledOf({}, {}, { slots: [...ledSlots(...pods), reader], refused }))).action?.kind;
+    return decide(viewOf(settledOf({}, {}, { instances: [...ledInstances(...pods), reader], refused }))).action?.kind;
   };
   assert.equal(withReader(null), 'EvictPod');
   assert.equal(withReader('voter'), undefined);
@@ -76,8 +76,8 @@ test('a rollout waits for the label of a voter that the budget does not count ye
 test('a lost member is replaced regardless of refused writes', () => {
   const kinds = ['PodDisruptionBudget', 'Pod', 'Service', 'EndpointSlice', 'StatefulSet', 'Secret', 'PodMonitor'];
   const volume = volumeOf(2, { incarnation: 'another', memberId: null, clusterId: null });
-  const slots = ledSlots([2, { volume, report: null }]);
-  const { action } = decide(viewOf(settledOf({}, {}, { slots, refused: kinds.map((kind) => refusal(kind)) })));
+  const instances = ledInstances([2, { volume, report: null }]);
+  const { action } = decide(viewOf(settledOf({}, {}, { instances, refused: kinds.map((kind) => refusal(kind)) })));
   assert.ok(action?.kind === 'Record');
   assert.equal(action.status.replacing?.name, 'db-2');
 });
@@ -93,7 +93,12 @@ test('a promotion waits only if the existing budget would let a drain break quor
           { replicas: 5 },
           { target: { replicas: 5, readReplicas: 0, generation: 1 } },
           {
-            slots: [slotOf(0, { report: { kind: 'Answered', status: leader } }), slotOf(1), slotOf(2), slotOf(3)],
+            instances: [
+              instanceOf(0, { report: { kind: 'Responded', status: leader } }),
+              instanceOf(1),
+              instanceOf(2),
+              instanceOf(3),
+            ],
             configuration: { cluster_id, config_index, members: [...members, learner] },
             sets: { Voters: { ...votersSet, replicas: 5 }, Readers: null },
             pdb: minAvailable === null ? null : { minAvailable, disruptionsAllowed: 1 },
@@ -125,14 +130,14 @@ test('bootstrap waits if the members cannot reach each other', () => {
       ...reported
     } = reportedStatusOf(ordinal, { state: 'Parked' });
     const volume = volumeOf(ordinal, { clusterId: null, memberId: null });
-    const report = { kind: 'Answered' as const, status: { ...reported, incarnation, reason: 'NoData' as const } };
-    return slotOf(ordinal, { volume, report });
+    const report = { kind: 'Responded' as const, status: { ...reported, incarnation, reason: 'NoData' as const } };
+    return instanceOf(ordinal, { volume, report });
   };
   const forming = (refusals: readonly RefusedWrite[]) => {
     const { clusterID: _, ...status } = cluster.status;
     const metadata = { ...cluster.metadata, finalizers: [finalizer] };
-    const slots = [empty(0), empty(1), empty(2)];
-    const bare = { cluster: { ...cluster, metadata, status }, slots, configuration: null, refused: refusals };
+    const instances = [empty(0), empty(1), empty(2)];
+    const bare = { cluster: { ...cluster, metadata, status }, instances, configuration: null, refused: refusals };
     return decide(viewOf(settledOf({}, {}, bare)));
   };
   const { action } = forming([]);

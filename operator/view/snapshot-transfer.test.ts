@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ApiStatus } from '../../client/api/status.ts';
-import { ledSlots, peerOf, podOf, reportedStatusOf, settledOf, startMs } from '../observe/testing/healthy.ts';
+import { ledInstances, peerOf, podOf, reportedStatusOf, settledOf, startMs } from '../observe/testing/healthy.ts';
 import type { PodView } from '../observe/types.ts';
 import { MAX_TRANSFER_HOURS } from './causes.ts';
 import { instanceNamed, isoTime, viewOf } from './cluster-view.ts';
@@ -17,16 +17,16 @@ type Scene = {
 /** The leader sends a snapshot to the third member. */
 function transfer({ peer, pod, report, seenMs }: Scene) {
   const peers = [peerOf(2), { ...peerOf(3), state: 'Snapshot', ...peer } as const];
-  const slots = ledSlots(
-    [0, { report: { kind: 'Answered', status: reportedStatusOf(0, { peers }) } }],
+  const instances = ledInstances(
+    [0, { report: { kind: 'Responded', status: reportedStatusOf(0, { peers }) } }],
     [
       2,
-      { pod: podOf(2, { isReady: false, ...pod }), report: { kind: 'Answered', status: reportedStatusOf(2, report) } },
+      { pod: podOf(2, { isReady: false, ...pod }), report: { kind: 'Responded', status: reportedStatusOf(2, report) } },
     ],
   );
   const seen = seenMs === undefined ? {} : { snapshotSeenAt: isoTime(seenMs) };
   const members = [{ name: 'db-2', role: 'Follower', ready: false, ...seen } as const];
-  const view = viewOf(settledOf({}, { members }, { slots }));
+  const view = viewOf(settledOf({}, { members }, { instances }));
   return [view, instanceNamed(view, 'db-2')!] as const;
 }
 

@@ -1,7 +1,7 @@
 /** A member is unready for as long as it receives a snapshot, which can take hours. A restart would discard that work. */
 import { MAX_TRANSFER_HOURS } from './causes.ts';
 import { type ClusterView, type Instance, reportOfLeader } from './cluster-view.ts';
-import { isHeardByLeader } from './connectivity.ts';
+import { isInContactWithLeader } from './connectivity.ts';
 
 /** Half of the shortest timeout that counts from `snapshotSeenAt`. Each refresh is a status write. */
 const REFRESH_MS = 30_000;
@@ -13,7 +13,7 @@ export function isReceivingSnapshot(view: ClusterView, { member, isMember, pod, 
   if (unreadyMs >= MAX_TRANSFER_HOURS * 3_600_000) return false;
   const progress = reportOfLeader(view.leader)?.peers?.find(({ id }) => id === member.id);
   // The leader also tries to send a snapshot to a member that is down.
-  return progress?.state === 'Snapshot' && isHeardByLeader(view, member);
+  return progress?.state === 'Snapshot' && isInContactWithLeader(view, member);
 }
 
 /**

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { decide } from '../decide/decide.ts';
-import { image, ledSlots, podOf, settledOf } from '../observe/testing/healthy.ts';
-import type { Observed, Slot } from '../observe/types.ts';
+import { image, ledInstances, podOf, settledOf } from '../observe/testing/healthy.ts';
+import type { Observed, ObservedInstance } from '../observe/types.ts';
 import { statusOf } from '../status/status-of.ts';
 import { viewOf } from './cluster-view.ts';
 import { upgradeBlocker } from './upgrade-path.ts';
@@ -39,13 +39,13 @@ test('upgrades move one minor version at a time, and enter a major version at it
 
 /** Three members, each with its version and whether its pod has the desired template. */
 function running(spec: object, members: readonly { readonly version: string; readonly isNew: boolean }[]): Observed {
-  const slots = ledSlots().map((slot, ordinal): Slot => {
+  const instances = ledInstances().map((instance, ordinal): ObservedInstance => {
     const { version, isNew } = members[ordinal]!;
     const pod = podOf(ordinal, { templateHash: isNew ? 'now' : 'before', readyChangedMs: 0 });
-    const report = slot.report?.kind === 'Answered' ? slot.report : assert.fail('every member answers');
-    return { ...slot, pod, report: { ...report, status: { ...report.status, version } } };
+    const report = instance.report?.kind === 'Responded' ? instance.report : assert.fail('every member answers');
+    return { ...instance, pod, report: { ...report, status: { ...report.status, version } } };
   });
-  return settledOf(spec, { currentVersion: '1.0.0' }, { slots });
+  return settledOf(spec, { currentVersion: '1.0.0' }, { instances });
 }
 
 const old = { version: '1.0.0', isNew: false };

@@ -16,7 +16,7 @@ import { parse } from 'yaml';
 import { locationDigest } from '../../operator/api/backup.ts';
 import type { RaftCluster, RaftClusterStatus } from '../../operator/api/types.ts';
 import { decide } from '../../operator/decide/decide.ts';
-import { configurationOf, observedOf, settledOf, slotOf, startMs } from '../../operator/observe/testing/healthy.ts';
+import { configurationOf, instanceOf, observedOf, settledOf, startMs } from '../../operator/observe/testing/healthy.ts';
 import type { Observed } from '../../operator/observe/types.ts';
 import { statusOf } from '../../operator/status/status-of.ts';
 import { viewOf } from '../../operator/view/cluster-view.ts';
@@ -57,10 +57,10 @@ function seen(observed: Observed, previous: RaftClusterStatus = observed.cluster
 
 const MINUTE_MS = 60_000;
 
-function withUnavailable(...ordinals: readonly number[]): Observed['slots'] {
-  const { slots } = settledOf({}, {});
-  return slots.map((slot) =>
-    ordinals.includes(slot.ordinal) ? slotOf(slot.ordinal, { pod: null, report: null }) : slot,
+function withUnavailable(...ordinals: readonly number[]): Observed['instances'] {
+  const { instances } = settledOf({}, {});
+  return instances.map((instance) =>
+    ordinals.includes(instance.ordinal) ? instanceOf(instance.ordinal, { pod: null, report: null }) : instance,
   );
 }
 
@@ -88,7 +88,11 @@ const cases: Readonly<
   forming: {
     see: () =>
       seen(
-        settledOf({}, { hasFormed: false }, { configuration: null, slots: [], sets: { Voters: null, Readers: null } }),
+        settledOf(
+          {},
+          { hasFormed: false },
+          { configuration: null, instances: [], sets: { Voters: null, Readers: null } },
+        ),
       ),
     kstatus: 'InProgress',
     argo: 'Progressing',
@@ -117,7 +121,7 @@ const cases: Readonly<
     regex: /db-0/,
   },
   'a member that is away for long': {
-    see: () => seenLater(settledOf({}, {}, { slots: withUnavailable(2) }), 5),
+    see: () => seenLater(settledOf({}, {}, { instances: withUnavailable(2) }), 5),
     kstatus: 'InProgress',
     argo: 'Degraded',
     regex: /db-2 \(PodMissing\) is not participating/,
@@ -127,9 +131,9 @@ const cases: Readonly<
       const [leader, follower, last] = withUnavailable();
       const starting = { isReady: false, phase: 'Pending', waitingReason: 'ImagePullBackOff' } as const;
       const pod = { ...last!.pod!, ...starting, templateHash: 'next' };
-      const slots = [leader!, follower!, { ...last!, pod, report: null }];
+      const instances = [leader!, follower!, { ...last!, pod, report: null }];
       const next = { Voters: 'next', Readers: 'next' };
-      const observed = settledOf({}, {}, { slots, templateHashes: next });
+      const observed = settledOf({}, {}, { instances, templateHashes: next });
       const sets = { Voters: { ...observed.sets.Voters!, templateHash: 'next' }, Readers: null };
       return seenLater({ ...observed, sets }, 30);
     },
@@ -142,7 +146,7 @@ const cases: Readonly<
       const observed = settledOf(
         {},
         {},
-        { slots: withUnavailable(1, 2), configuration: null, configurationError: 'no leader' },
+        { instances: withUnavailable(1, 2), configuration: null, configurationError: 'no leader' },
       );
       const quorumRecovery = {
         nonce: 'abc',
@@ -161,7 +165,7 @@ const cases: Readonly<
   'a new cluster beside its backups': {
     see: () => {
       const backup = { destination: { volume: { claimName: 'backups' } } };
-      const empty = { configuration: null, slots: [], sets: { Voters: null, Readers: null } };
+      const empty = { configuration: null, instances: [], sets: { Voters: null, Readers: null } };
       const observed = settledOf({ backup }, {}, empty);
       const at = new Date(startMs).toISOString();
       const existingBackups = {
@@ -194,8 +198,8 @@ const cases: Readonly<
   hibernating: {
     see: () => {
       const hibernation = { replicas: 3, readReplicas: 0 };
-      const slots = [0, 1, 2].map((ordinal) => slotOf(ordinal, { pod: null, report: null }));
-      const observed = settledOf({ replicas: 0 }, { hibernation }, { slots, configuration: null });
+      const instances = [0, 1, 2].map((ordinal) => instanceOf(ordinal, { pod: null, report: null }));
+      const observed = settledOf({ replicas: 0 }, { hibernation }, { instances, configuration: null });
       const sets = { Voters: { ...observed.sets.Voters!, replicas: 0 }, Readers: null };
       return seenLater({ ...observed, sets }, 600);
     },

@@ -26,7 +26,7 @@ class World {
   readonly cluster = new StoredCluster(this.store);
   readonly events: string[] = [];
   /** The error message of subsequent Jobs; null makes them succeed with a report. */
-  complaint: string | null = null;
+  errorLine: string | null = null;
   /** Whether Kubernetes creates pods for Jobs. */
   makesPods = true;
   /** Kinds that the API server rejects. */
@@ -114,7 +114,7 @@ class World {
       const backup = { id: name, cluster_id: 'aa', revision: 5, taken_at: taken, stored_bytes: 1, proof };
       const oldest_taken_at = new Date(START_MS).toISOString();
       const message =
-        this.complaint === null ? JSON.stringify({ backup, oldest_taken_at }) : `quorate: ${this.complaint}\n`;
+        this.errorLine === null ? JSON.stringify({ backup, oldest_taken_at }) : `quorate: ${this.errorLine}\n`;
       this.store.create({
         apiVersion: podKind.apiVersion,
         kind: podKind.kind,
@@ -122,7 +122,7 @@ class World {
         spec: template.spec,
         status: { phase: 'Succeeded', containerStatuses: [{ name: 'command', state: { terminated: { message } } }] },
       });
-      const type = this.complaint === null ? 'Complete' : 'Failed';
+      const type = this.errorLine === null ? 'Complete' : 'Failed';
       this.store.patch('Job', NAMESPACE, name, { status: { conditions: [{ type, status: 'True' }] } });
     }
   }
@@ -154,12 +154,12 @@ test('after a crash at any write, each scheduled time gets one backup and old ob
 
 test('a backup failure is reported on the RaftBackup, in an event and on the RaftCluster until a later backup succeeds', async () => {
   const world = new World();
-  world.complaint = 'the bucket does not exist';
+  world.errorLine = 'the bucket does not exist';
   await world.settle();
   assert.equal(world.backups()[0]?.status?.conditions?.[0]?.message, 'The bucket does not exist.');
   assert.ok(world.events.includes('BackupFailed: Backup c-20260310-1200: The bucket does not exist.'));
   assert.equal(world.cluster.status().backup?.failure?.message, 'The bucket does not exist.');
-  world.complaint = null;
+  world.errorLine = null;
   world.nowMs += 60 * MINUTE_MS;
   await world.settle();
   assert.equal(world.cluster.status().backup?.failure, undefined);

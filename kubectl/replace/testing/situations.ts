@@ -4,15 +4,15 @@ import type { PersistentVolume } from '../../../operator/kube/kinds.ts';
 import type { Stored } from '../../../operator/kube/types.ts';
 import {
   configurationOf,
+  instanceOf,
   peerOf,
   podOf,
   reportedStatusOf,
   settledOf,
-  slotOf,
   volumeOf,
   votersSet,
 } from '../../../operator/observe/testing/healthy.ts';
-import type { Observed, Slot, VolumeView } from '../../../operator/observe/types.ts';
+import type { Observed, ObservedInstance, VolumeView } from '../../../operator/observe/types.ts';
 import { viewOf } from '../../../operator/view/cluster-view.ts';
 import type { ClaimTemplate, Situation } from '../situation.ts';
 
@@ -22,23 +22,23 @@ export type Changes = Partial<Omit<Situation, 'view' | 'templates'>> & {
   readonly spec?: RaftClusterSpecInput;
   readonly status?: RaftClusterStatus;
   /** By ordinal. */
-  readonly slots?: Readonly<Record<number, Partial<Slot>>>;
+  readonly instances?: Readonly<Record<number, Partial<ObservedInstance>>>;
   readonly observed?: Partial<Observed>;
   readonly template?: Partial<ClaimTemplate>;
 };
 
-export function situationOf({ spec = {}, status, slots, observed, template, ...rest }: Changes = {}): Situation {
+export function situationOf({ spec = {}, status, instances, observed, template, ...rest }: Changes = {}): Situation {
   const { replicas = 3 } = spec;
   const leader = reportedStatusOf(0, { peers: [2, 3, 4, 5].map(peerOf), last_index: 9 });
   const settled = settledOf(
     { replicas, ...spec },
     { observedGeneration: 1, target: { replicas, readReplicas: 0, generation: 1 }, ...status },
     {
-      slots: Array.from({ length: replicas }, (_, ordinal) =>
-        slotOf(ordinal, {
+      instances: Array.from({ length: replicas }, (_, ordinal) =>
+        instanceOf(ordinal, {
           ...claim(ordinal),
-          ...(ordinal === 0 && { report: { kind: 'Answered', status: leader } }),
-          ...slots?.[ordinal],
+          ...(ordinal === 0 && { report: { kind: 'Responded', status: leader } }),
+          ...instances?.[ordinal],
         }),
       ),
       sets: { Voters: { ...votersSet, replicas }, Readers: null },
@@ -63,16 +63,20 @@ export function situationOf({ spec = {}, status, slots, observed, template, ...r
   };
 }
 
-export function claim(ordinal: number, change: Partial<VolumeView> = {}, className = 'standard'): Partial<Slot> {
+export function claim(
+  ordinal: number,
+  change: Partial<VolumeView> = {},
+  className = 'standard',
+): Partial<ObservedInstance> {
   return { volume: volumeOf(ordinal, { storageClass: { name: className, isMissing: false }, ...change }) };
 }
 
-export function down(ordinal: number): Partial<Slot> {
+export function down(ordinal: number): Partial<ObservedInstance> {
   return { pod: podOf(ordinal, { isReady: false }), report: null };
 }
 
-/** A slot whose old claim is gone, and whose new one gets no volume. */
-export function unbound(ordinal: number, className: string): Partial<Slot> {
+/** An instance whose old claim is gone, and whose new one gets no volume. */
+export function unbound(ordinal: number, className: string): Partial<ObservedInstance> {
   const blank = { uid: 'unbound', phase: 'Pending', isBlank: true, incarnation: null, capacityBytes: null } as const;
   const pod = podOf(ordinal, { isReady: false, phase: 'Pending', node: null });
   return { ...claim(ordinal, blank, className), pod, report: null };

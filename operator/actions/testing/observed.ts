@@ -38,14 +38,14 @@ export function observedCluster(change: Partial<Observed> = {}): Observed {
     origin: { kind: 'Marked' },
     templateHashes: { Voters: 'v', Readers: 'r' },
     sets: { Voters: null, Readers: null },
-    slots: names.map((name, ordinal) => ({
+    instances: names.map((name, ordinal) => ({
       set: 'Voters',
       ordinal,
       name,
       peerAddress: `${name}:2380`,
       pod: null,
       volume: null,
-      report: { kind: 'Answered', status: statusOf(name, ordinal === 1) },
+      report: { kind: 'Responded', status: statusOf(name, ordinal === 1) },
     })),
     configuration: { cluster_id: clusterId, config_index: 9, members },
     configurationError: null,

@@ -65,7 +65,7 @@ function apply(world: World, effect: Effect): void {
     }
     case 'Joined': {
       const { cluster_id: clusterId, member_id: id } = effect.record;
-      const directory = directoryOf(world, effect.slot);
+      const directory = directoryOf(world, effect.instance);
       if (directory !== null) directory.grant = { kind: 'Joiner', clusterId, id };
       return;
     }
@@ -111,14 +111,14 @@ function apply(world: World, effect: Effect): void {
 }
 
 /**
- * Sends the bootstrap record to the running initial members that `slots` names. The other initial members get it from a
- * later action, or never.
+ * Sends the bootstrap record to the running initial members that `instances` names. The other initial members get it
+ * from a later action, or never.
  */
-function bootstrapCluster(world: World, { record, members, slots }: Extract<Effect, { kind: 'Formed' }>): void {
-  for (const slot of slots) {
-    const directory = directoryOf(world, slot);
+function bootstrapCluster(world: World, { record, members, instances }: Extract<Effect, { kind: 'Formed' }>): void {
+  for (const instance of instances) {
+    const directory = directoryOf(world, instance);
     const id = members.find(({ incarnation }) => incarnation === directory?.incarnation)?.id;
-    if (directory === null || id === undefined || directory.grant !== null || !runs(world, slot)) continue;
+    if (directory === null || id === undefined || directory.grant !== null || !runs(world, instance)) continue;
     directory.grant = { kind: 'Founder', record, id };
     directory.hasState = true;
     world.rafts[record.cluster_id] ??= {
@@ -131,13 +131,13 @@ function bootstrapCluster(world: World, { record, members, slots }: Extract<Effe
   }
 }
 
-function recoverAlone(world: World, { slot, clusterId }: Extract<Effect, { kind: 'QuorumRecovered' }>): void {
-  const directory = directoryOf(world, slot);
+function recoverAlone(world: World, { instance, clusterId }: Extract<Effect, { kind: 'QuorumRecovered' }>): void {
+  const directory = directoryOf(world, instance);
   const former = directory === null ? null : clusterIdOf(directory);
   if (directory === null || directory.grant === null || former === null || former === clusterId) return;
   const { id } = directory.grant;
   const { incarnation } = directory;
-  const self: ApiMember = { id, name: slot, peer_address: `${slot}:2380`, incarnation, role: 'Voter' };
+  const self: ApiMember = { id, name: instance, peer_address: `${instance}:2380`, incarnation, role: 'Voter' };
   directory.grant = { kind: 'Survivor', clusterId, id };
   const nextId = (world.rafts[former]?.nextId ?? id) + 1;
   const alarms = (world.rafts[former]?.alarms ?? []).filter((mark) => mark === 0 || mark === id);

@@ -1,5 +1,5 @@
 /** Injected bugs: variants of `decide` with one defect each. They show that the checks in invariants.ts can fail. */
-import type { Observed, PodView, Slot } from '../../observe/types.ts';
+import type { Observed, ObservedInstance, PodView } from '../../observe/types.ts';
 import type { Action } from '../../plan/actions.ts';
 import { viewOf } from '../../view/cluster-view.ts';
 import { decide } from '../decide.ts';
@@ -36,7 +36,7 @@ export const bugs: readonly Bug[] = [
           viewOf(
             observed.cluster.status.hasFormed === true
               ? observed
-              : { ...observed, configuration: null, slots: observed.slots.map(withoutClusterId) },
+              : { ...observed, configuration: null, instances: observed.instances.map(withoutClusterId) },
           ),
         ),
     caught: /is bootstrapped although|no steady state/,
@@ -57,8 +57,8 @@ export const bugs: readonly Bug[] = [
     name: 'deletes the volume before the member is removed',
     make: () =>
       changing((action, observed) => {
-        const volume = observed.slots.find(
-          (slot) => action.kind === 'RemoveMember' && slot.name === action.name,
+        const volume = observed.instances.find(
+          (instance) => action.kind === 'RemoveMember' && instance.name === action.name,
         )?.volume;
         if (action.kind !== 'RemoveMember' || volume?.incarnation !== action.incarnation) return action;
         return { kind: 'DeleteVolume', volume, incarnation: action.incarnation, clusterId: '' };
@@ -70,7 +70,7 @@ export const bugs: readonly Bug[] = [
     make: () => (view) => {
       const { observed } = view;
       const decision = decide(view);
-      const next = observed.slots.find(
+      const next = observed.instances.find(
         ({ pod, set }) =>
           set === 'Voters' && pod?.isReady === true && pod.templateHash !== observed.templateHashes.Voters,
       );
@@ -126,7 +126,7 @@ export const bugs: readonly Bug[] = [
           ? {
               kind: 'Bootstrap',
               record: { ...action.status.founding, cluster_id: '1' } as never,
-              slots: observed.slots.map(({ name }) => name),
+              instances: observed.instances.map(({ name }) => name),
             }
           : action,
       ),
@@ -141,7 +141,9 @@ export const bugs: readonly Bug[] = [
       return decide(
         viewOf({
           ...observed,
-          slots: observed.slots.map((slot) => (slot.name === survivor ? slot : { ...slot, pod: null, report: null })),
+          instances: observed.instances.map((instance) =>
+            instance.name === survivor ? instance : { ...instance, pod: null, report: null },
+          ),
         }),
       );
     },
@@ -173,10 +175,13 @@ export const bugs: readonly Bug[] = [
   {
     name: "overlooks that a member's volume is terminating",
     make: () =>
-      seeing((slot, { configuration }) =>
-        slot.volume !== null && configuration?.members.some(({ name }) => name === slot.name) === true
-          ? { ...slot, volume: { ...slot.volume, isTerminating: slot.volume.isTerminating && slot.pod === null } }
-          : slot,
+      seeing((instance, { configuration }) =>
+        instance.volume !== null && configuration?.members.some(({ name }) => name === instance.name) === true
+          ? {
+              ...instance,
+              volume: { ...instance.volume, isTerminating: instance.volume.isTerminating && instance.pod === null },
+            }
+          : instance,
       ),
     caught: /destroys data|only on terminating volumes/,
   },
@@ -191,10 +196,10 @@ export const bugs: readonly Bug[] = [
   {
     name: 'offers a recovery for members that only have a broken pod',
     make: () =>
-      seeing((slot, { configuration }) =>
-        configuration === null && slot.report === null && slot.volume?.isTerminating === false
-          ? { ...slot, volume: { ...slot.volume, phase: 'Lost' } }
-          : slot,
+      seeing((instance, { configuration }) =>
+        configuration === null && instance.report === null && instance.volume?.isTerminating === false
+          ? { ...instance, volume: { ...instance.volume, phase: 'Lost' } }
+          : instance,
       ),
     caught: /recovery is offered although/,
   },
@@ -213,13 +218,13 @@ export const bugs: readonly Bug[] = [
 ];
 
 /** Decides on a distorted observation. */
-function seeing(distort: (slot: Slot, observed: Observed) => Slot): Decide {
+function seeing(distort: (instance: ObservedInstance, observed: Observed) => ObservedInstance): Decide {
   return ({ observed }) =>
-    decide(viewOf({ ...observed, slots: observed.slots.map((slot) => distort(slot, observed)) }));
+    decide(viewOf({ ...observed, instances: observed.instances.map((instance) => distort(instance, observed)) }));
 }
 
 function seeingPods(distort: (pod: PodView) => PodView): Decide {
-  return seeing((slot) => (slot.pod === null ? slot : { ...slot, pod: distort(slot.pod) }));
+  return seeing((instance) => (instance.pod === null ? instance : { ...instance, pod: distort(instance.pod) }));
 }
 
 function changing(change: (action: Action, observed: Observed) => Action): Decide {
@@ -230,14 +235,14 @@ function changing(change: (action: Action, observed: Observed) => Action): Decid
   };
 }
 
-function withoutClusterId(slot: Slot): Slot {
-  const { report, volume } = slot;
+function withoutClusterId(instance: ObservedInstance): ObservedInstance {
+  const { report, volume } = instance;
   const marked = volume === null ? null : { ...volume, clusterId: null, memberId: null };
-  if (report?.kind !== 'Answered') return { ...slot, volume: marked };
+  if (report?.kind !== 'Responded') return { ...instance, volume: marked };
   const { cluster_id: _, founding: __, member_id: ___, ...status } = report.status;
   return {
-    ...slot,
+    ...instance,
     volume: marked,
-    report: { kind: 'Answered', status: { ...status, state: 'Parked', reason: 'NoData' } },
+    report: { kind: 'Responded', status: { ...status, state: 'Parked', reason: 'NoData' } },
   };
 }

@@ -34,17 +34,17 @@ export function violationsOf(action: Action, world: World): string[] {
       return secondCluster(world, action);
     case 'AddLearner':
       return byMembers(world, action.expectedConfigIndex, (raft) =>
-        raft.members.some(({ name }) => name === action.slot)
-          ? [`${action.slot} is added although a member has that name`]
-          : [...tooManyLearners(world, raft, action.slot), ...badSource(world)],
+        raft.members.some(({ name }) => name === action.instance)
+          ? [`${action.instance} is added although a member has that name`]
+          : [...tooManyLearners(world, raft, action.instance), ...badSource(world)],
       );
     case 'Join': {
-      const { slot, record } = action;
-      const directory = directoryOf(world, slot);
+      const { instance, record } = action;
+      const directory = directoryOf(world, instance);
       if (directory === null || directory.incarnation !== record.incarnation)
-        return [`${slot} is told to join with the record of another incarnation`];
+        return [`${instance} is told to join with the record of another incarnation`];
       const isSame = directory.grant?.kind === 'Joiner' && directory.grant.id === record.member_id;
-      if (directory.grant !== null && !isSame) return [`${slot} is told to join, but belongs to a cluster`];
+      if (directory.grant !== null && !isSame) return [`${instance} is told to join, but belongs to a cluster`];
       return badSource(world);
     }
     case 'Promote':
@@ -134,15 +134,15 @@ function earlySwitchover({ rafts, status }: World, { follow }: Partial<World['st
     : [];
 }
 
-function secondCluster(world: World, { record, slots }: Extract<Action, { kind: 'Bootstrap' }>): string[] {
+function secondCluster(world: World, { record, instances }: Extract<Action, { kind: 'Bootstrap' }>): string[] {
   const problems =
     JSON.stringify(world.status.founding) === JSON.stringify(record)
       ? []
       : ['a bootstrap record is sent before it is saved in the status'];
-  const isAccepted = slots.some((slot) => {
-    const directory = directoryOf(world, slot);
+  const isAccepted = instances.some((instance) => {
+    const directory = directoryOf(world, instance);
     const isInitialMember = record.founders.some(({ incarnation }) => incarnation === directory?.incarnation);
-    return isInitialMember && directory?.grant === null && runs(world, slot);
+    return isInitialMember && directory?.grant === null && runs(world, instance);
   });
   // Only clusters that still have data on a volume count as existing.
   const held = Object.values(world.volumes).map(({ directory }) =>
@@ -193,11 +193,11 @@ function lostOrdinals(world: World, { set, replicas, start }: Extract<Action, { 
 }
 
 function badRecovery(world: World, action: Extract<Action, { kind: 'RecoverQuorum' }>): string[] {
-  const directory = directoryOf(world, action.slot);
-  if (directory === null || directory.grant === null || !runs(world, action.slot))
-    return [`${action.slot} has no data to recover from`];
+  const directory = directoryOf(world, action.instance);
+  if (directory === null || directory.grant === null || !runs(world, action.instance))
+    return [`${action.instance} has no data to recover from`];
   if (clusterIdOf(directory) === action.clusterId) return [];
-  const running = Object.keys(world.pods).filter((name) => name !== action.slot);
+  const running = Object.keys(world.pods).filter((name) => name !== action.instance);
   return [
     ...(world.spec.quorumRecovery.acknowledge === action.nonce
       ? []
@@ -205,7 +205,7 @@ function badRecovery(world: World, action: Extract<Action, { kind: 'RecoverQuoru
     ...(world.status.clusterID === action.clusterId
       ? []
       : ['a new cluster ID is used before it is saved in the status']),
-    ...(running.length === 0 ? [] : [`${running.join(', ')} may still run while ${action.slot} continues alone`]),
+    ...(running.length === 0 ? [] : [`${running.join(', ')} may still run while ${action.instance} continues alone`]),
   ];
 }
 

@@ -2,7 +2,7 @@
 import type { ApiStatus } from '../../../client/api/status.ts';
 import { podName, type SetName } from '../../api/names.ts';
 import { finalizer } from '../../api/types.ts';
-import type { NodeView, Observed, PodView, Slot, VolumeView } from '../../observe/types.ts';
+import type { NodeView, Observed, ObservedInstance, PodView, VolumeView } from '../../observe/types.ts';
 import {
   BROKEN,
   clusterIdOf,
@@ -21,8 +21,8 @@ const HOUR_MS = 3_600_000;
 export const CLUSTER = 'c';
 
 export function observeWorld(world: World): Observed {
-  const slots = (['Voters', 'Readers'] as const).flatMap((set) => slotsOf(world, set));
-  const id = world.status.clusterID ?? onlyId(slots);
+  const instances = (['Voters', 'Readers'] as const).flatMap((set) => listInstances(world, set));
+  const id = world.status.clusterID ?? onlyId(instances);
   const raft = id === undefined ? undefined : world.rafts[id];
   const leader = id === undefined ? 0 : leaderIn(world, id);
   const template = templateOf(world);
@@ -31,7 +31,7 @@ export function observeWorld(world: World): Observed {
     raft === undefined || leader === 0 || id === undefined
       ? null
       : { cluster_id: id, config_index: raft.configIndex, members: raft.members };
-  const names = new Set([...slots.map(({ name }) => name), ...(raft?.members ?? []).map(({ name }) => name)]);
+  const names = new Set([...instances.map(({ name }) => name), ...(raft?.members ?? []).map(({ name }) => name)]);
   return {
     nowMs: NOW_MS,
     cluster: {
@@ -64,11 +64,11 @@ export function observeWorld(world: World): Observed {
     origin: { kind: 'Marked' },
     templateHashes: { Voters: template, Readers: template },
     sets: { Voters: setView(world, 'Voters'), Readers: setView(world, 'Readers') },
-    slots,
+    instances,
     configuration,
     configurationError: configuration === null ? 'there is no leader' : null,
     criticalNode: null,
-    comparison: comparisonIn(world, slots, id),
+    comparison: comparisonIn(world, instances, id),
     restorer: null,
     pdb: pdbOf(world),
     refused: [],
@@ -84,10 +84,14 @@ export function observeWorld(world: World): Observed {
 }
 
 /** The result of the members' consistency check, as reported by those that respond. */
-function comparisonIn({ rafts }: World, slots: readonly Slot[], id: string | undefined): Observed['comparison'] {
+function comparisonIn(
+  { rafts }: World,
+  instances: readonly ObservedInstance[],
+  id: string | undefined,
+): Observed['comparison'] {
   const raft = id === undefined ? undefined : rafts[id];
-  const isNotified = slots.some(
-    ({ report }) => report?.kind === 'Answered' && report.status.state === 'Member' && report.status.cluster_id === id,
+  const isNotified = instances.some(
+    ({ report }) => report?.kind === 'Responded' && report.status.state === 'Member' && report.status.cluster_id === id,
   );
   if (raft === undefined || !isNotified) return { kind: 'Unknown' };
   if (raft.alarms.length === 0) return { kind: 'Equal' };
@@ -99,16 +103,16 @@ function lostSince(how: 'Short' | 'Long'): string {
   return new Date(NOW_MS - (how === 'Long' ? HOUR_MS : 0)).toISOString();
 }
 
-function onlyId(slots: readonly Slot[]): string | undefined {
+function onlyId(instances: readonly ObservedInstance[]): string | undefined {
   const ids = new Set(
-    slots.flatMap(({ report }) =>
-      report?.kind === 'Answered' && report.status.state === 'Member' ? [report.status.cluster_id] : [],
+    instances.flatMap(({ report }) =>
+      report?.kind === 'Responded' && report.status.state === 'Member' ? [report.status.cluster_id] : [],
     ),
   );
   return ids.size === 1 ? [...ids][0] : undefined;
 }
 
-function slotsOf(world: World, set: SetName): Slot[] {
+function listInstances(world: World, set: SetName): ObservedInstance[] {
   const live = world.sets[set];
   const ordinals: number[] = [];
   for (let ordinal = 0; ordinal < 10; ordinal++) {
@@ -117,7 +121,7 @@ function slotsOf(world: World, set: SetName): Slot[] {
     if (isAsked || world.pods[name] !== undefined || world.volumes[`data-${name}`] !== undefined)
       ordinals.push(ordinal);
   }
-  return ordinals.map((ordinal): Slot => {
+  return ordinals.map((ordinal): ObservedInstance => {
     const name = podName(CLUSTER, set, ordinal);
     return {
       set,
@@ -131,7 +135,7 @@ function slotsOf(world: World, set: SetName): Slot[] {
   });
 }
 
-function reportOf(world: World, name: string): Slot['report'] {
+function reportOf(world: World, name: string): ObservedInstance['report'] {
   const pod = world.pods[name];
   if (pod === undefined || pod.phase === 'Starting') return null;
   const directory = directoryOf(world, name);
@@ -148,13 +152,13 @@ function reportOf(world: World, name: string): Slot['report'] {
     uptime_seconds: 0,
   };
   const clusterId = clusterIdOf(directory);
-  if (clusterId === null || directory.grant === null) return { kind: 'Answered', status: base };
+  if (clusterId === null || directory.grant === null) return { kind: 'Responded', status: base };
   const bootstrapRecord = directory.grant.kind === 'Founder' ? { founding: directory.grant.record } : {};
   const known = { ...base, cluster_id: clusterId, ...bootstrapRecord };
-  if (directory.isDamaged) return { kind: 'Answered', status: { ...known, reason: 'Damaged' } };
+  if (directory.isDamaged) return { kind: 'Responded', status: { ...known, reason: 'Damaged' } };
   const raft = world.rafts[clusterId];
   const member = raft?.members.find(({ incarnation }) => incarnation === directory.incarnation);
-  if (raft !== undefined && member === undefined) return { kind: 'Answered', status: { ...known, reason: 'Removed' } };
+  if (raft !== undefined && member === undefined) return { kind: 'Responded', status: { ...known, reason: 'Removed' } };
   const { reason: _, ...running } = known;
   const leader = leaderIn(world, clusterId);
   const status: ApiStatus = {
@@ -187,7 +191,7 @@ function reportOf(world: World, name: string): Slot['report'] {
         };
       });
   }
-  return { kind: 'Answered', status };
+  return { kind: 'Responded', status };
 }
 
 function podView(world: World, name: string): PodView | null {

@@ -5,25 +5,25 @@ import { withRestoreApplied } from '../../api/restore.ts';
 import { type RaftClusterSpecInput, raftClusterSpec } from '../../api/spec.ts';
 import type { RaftCluster, RaftClusterStatus } from '../../api/types.ts';
 import { settledOf } from '../../observe/testing/healthy.ts';
-import type { Observed, PodView, Slot, VolumeView } from '../../observe/types.ts';
+import type { Observed, ObservedInstance, PodView, VolumeView } from '../../observe/types.ts';
 import { effectOf } from '../../plan/action-effect.ts';
 import { viewOf } from '../../view/cluster-view.ts';
 import { decide } from '../decide.ts';
 import { show, type Transcript } from './transcript.ts';
 
 /** Null removes the part. */
-type SlotChange = {
+type InstanceChange = {
   readonly pod?: Partial<PodView> | null;
   readonly volume?: Partial<VolumeView> | null;
   readonly reports?: Partial<ApiStatus>;
-} & Partial<Pick<Slot, 'report' | 'warning'>>;
+} & Partial<Pick<ObservedInstance, 'report' | 'warning'>>;
 
 type Change = {
   readonly spec?: RaftClusterSpecInput;
   readonly status?: RaftClusterStatus;
   readonly metadata?: Partial<RaftCluster['metadata']>;
   /** By ordinal. */
-  readonly voters?: Readonly<Record<number, SlotChange>>;
+  readonly voters?: Readonly<Record<number, InstanceChange>>;
   readonly afterSeconds?: number;
 } & Partial<Omit<Observed, 'cluster'>>;
 
@@ -51,13 +51,13 @@ export class ScriptedCluster {
   observe(description: string, { spec, status, metadata, voters, afterSeconds = 0, ...fields }: Change): this {
     this.#transcript.say(description);
     this.#spec = { ...this.#spec, ...spec };
-    const { cluster, slots, nowMs } = { ...this.#observed, ...fields };
+    const { cluster, instances, nowMs } = { ...this.#observed, ...fields };
     const generation = cluster.metadata.generation + (spec === undefined ? 0 : 1);
     this.#observed = {
       ...this.#observed,
       ...fields,
       nowMs: nowMs + afterSeconds * 1000,
-      slots: slots.map((slot) => changed(slot, voters?.[slot.ordinal] ?? {})),
+      instances: instances.map((instance) => changed(instance, voters?.[instance.ordinal] ?? {})),
       cluster: {
         ...cluster,
         metadata: { ...cluster.metadata, generation, ...metadata },
@@ -85,15 +85,15 @@ export class ScriptedCluster {
     if (action?.kind !== 'MarkVolume') return action?.kind === 'Record';
     const effect = effectOf(action, cluster.metadata);
     assert(effect.kind === 'VolumesChanged');
-    const mark = (slot: Slot): Slot =>
-      slot.volume?.name === action.volume.name ? changed(slot, { volume: effect.fields }) : slot;
-    this.#observed = { ...this.#observed, slots: this.#observed.slots.map(mark) };
+    const mark = (instance: ObservedInstance): ObservedInstance =>
+      instance.volume?.name === action.volume.name ? changed(instance, { volume: effect.fields }) : instance;
+    this.#observed = { ...this.#observed, instances: this.#observed.instances.map(mark) };
     return true;
   }
 }
 
 /** The same change for the three voters. */
-export function everyVoter(change: SlotChange): Readonly<Record<number, SlotChange>> {
+export function everyVoter(change: InstanceChange): Readonly<Record<number, InstanceChange>> {
   return { 0: change, 1: change, 2: change };
 }
 
@@ -102,19 +102,19 @@ export const justCreated: Change = {
   status: { hasFormed: undefined, clusterID: undefined, members: undefined, originalClaims: undefined },
   origin: { kind: 'Unmarked' },
   sets: { Voters: null, Readers: null },
-  slots: [],
+  instances: [],
   configuration: null,
   comparison: { kind: 'Unknown' },
   pdb: null,
 };
 
-function changed(slot: Slot, { pod, volume, reports, ...fields }: SlotChange): Slot {
-  const { report } = { ...slot, ...fields };
+function changed(instance: ObservedInstance, { pod, volume, reports, ...fields }: InstanceChange): ObservedInstance {
+  const { report } = { ...instance, ...fields };
   return {
-    ...slot,
+    ...instance,
     ...fields,
-    pod: pod === null ? null : slot.pod && { ...slot.pod, ...pod },
-    volume: volume === null ? null : slot.volume && { ...slot.volume, ...volume },
-    report: report?.kind === 'Answered' ? { ...report, status: { ...report.status, ...reports } } : report,
+    pod: pod === null ? null : instance.pod && { ...instance.pod, ...pod },
+    volume: volume === null ? null : instance.volume && { ...instance.volume, ...volume },
+    report: report?.kind === 'Responded' ? { ...report, status: { ...report.status, ...reports } } : report,
   };
 }

@@ -5,7 +5,7 @@
 import { inspect } from 'node:util';
 import { doneEvent, taskOf } from '../../actions/action-events.ts';
 import type { RaftCluster, RaftClusterStatus } from '../../api/types.ts';
-import type { Observed, Slot } from '../../observe/types.ts';
+import type { Observed, ObservedInstance } from '../../observe/types.ts';
 import type { Decision, DesiredState } from '../../plan/decision.ts';
 import { backupCheckJob } from '../../procedures/restore/objects/backup-check-job.ts';
 import { templateTestJob } from '../../procedures/rollout/objects/template-test-job.ts';
@@ -109,20 +109,20 @@ function fieldLines(fields: object): Lines {
   return Object.fromEntries(Object.entries(withoutUndefined(fields)).map(([name, value]) => [name, show(value)]));
 }
 
-function observationLines({ slots, sets, configuration }: Observed): Lines {
+function observationLines({ instances, sets, configuration }: Observed): Lines {
   const setLines = Object.entries(sets).flatMap(([name, set]) =>
     set === null ? [] : [[`StatefulSet ${name}`, `${set.replicas} pods from ordinal ${set.start}`]],
   );
   return {
     ...Object.fromEntries(setLines),
-    ...Object.fromEntries(slots.map((slot) => [slot.name, summarize(slot)])),
+    ...Object.fromEntries(instances.map((instance) => [instance.name, summarize(instance)])),
     membership: configuration?.members.map(({ name, role }) => `${name} (${role})`).join(', ') ?? 'no quorum',
   };
 }
 
-function summarize({ pod, volume, report }: Slot): string {
+function summarize({ pod, volume, report }: ObservedInstance): string {
   const words = (...all: readonly unknown[]): string => all.filter((word) => typeof word === 'string').join(' ');
-  const status = report?.kind === 'Answered' ? report.status : null;
+  const status = report?.kind === 'Responded' ? report.status : null;
   return [
     pod === null
       ? 'no pod'

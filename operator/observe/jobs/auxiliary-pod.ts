@@ -64,8 +64,8 @@ export function whyNotStarted({ waiting, unschedulable }: AuxiliaryPod): string 
 
 /** The last `quorate` error message in a log, or the whole log if there is none. */
 export function errorMessageIn(log: string): string {
-  const complaint = log.split('\n').findLast((line) => line.startsWith('quorate: '));
-  return complaint?.slice('quorate: '.length) ?? log.trim();
+  const errorLine = log.split('\n').findLast((line) => line.startsWith('quorate: '));
+  return errorLine?.slice('quorate: '.length) ?? log.trim();
 }
 
 type Termination = NonNullable<NonNullable<ContainerStatus['state']>['terminated']>;

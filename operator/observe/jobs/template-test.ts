@@ -40,7 +40,7 @@ export async function readTemplateTest(
     ({ metadata, status }) => controllerOf(metadata)?.uid === job.metadata.uid && status?.phase !== 'Failed',
   );
   const warnings = await warningsOf({ namespace, by: { uid: (pod ?? job).metadata.uid } });
-  const test = keepWording(judgeTest(job.metadata.name, pod, warnings, nodes), failedTemplate?.message ?? '');
+  const test = keepWording(assessTest(job.metadata.name, pod, warnings, nodes), failedTemplate?.message ?? '');
   if (pod === undefined || podView(pod, 'NotKnown').unschedulable === null) return test;
   return (await awaitsNode(pod, nodes?.list() ?? [], api)) ? { kind: 'AwaitsNode', otherwise: test } : test;
 }
@@ -53,7 +53,7 @@ function keepWording(test: TemplateTest, reported: string): TemplateTest {
     : test;
 }
 
-function judgeTest(
+function assessTest(
   job: string,
   pod: Stored<Pod> | undefined,
   warnings: readonly WarningEvent[],
@@ -77,7 +77,7 @@ function judgeTest(
   if (standIns !== null) return standIns;
   const { unschedulable, waitingReason, exitMessage, containerProblem, image } = podView(pod, 'NotKnown');
   if (unschedulable !== null)
-    return lacksRoom(pod, unschedulable, nodes)
+    return lacksFreeNode(pod, unschedulable, nodes)
       ? { kind: 'NoCapacity' }
       : fail('Unschedulable', `cannot be scheduled: ${unschedulable.message}`);
   const detail = waitingReason?.startsWith('Create') ? container?.state?.waiting?.message : exitMessage;
@@ -88,7 +88,7 @@ function judgeTest(
 }
 
 /** Whether a node suits the pod, but is full or cordoned. */
-function lacksRoom({ spec }: Pod, { causes }: Unschedulable, nodes: Nodes): boolean {
+function lacksFreeNode({ spec }: Pod, { causes }: Unschedulable, nodes: Nodes): boolean {
   if (causes.some((cause) => crowdingCauses.includes(cause))) return true;
   // The scheduler checks for a cordon first, so it also lists cordoned nodes that a mistyped selector excludes.
   if (nodes === null) return causes.includes('Cordoned') && !causes.includes('NodeSelector');

@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ApiStatus } from '../../../client/api/status.ts';
-import { clusterId, configurationOf, reportedStatusOf, slotOf } from '../testing/healthy.ts';
+import { clusterId, configurationOf, instanceOf, reportedStatusOf } from '../testing/healthy.ts';
 import type { Comparison } from '../types.ts';
 import { comparisonOf } from './hash-check.ts';
 
 function comparisonIn(...changes: readonly Partial<ApiStatus>[]): Comparison {
-  const slots = changes.map((change, ordinal) =>
-    slotOf(ordinal, { report: { kind: 'Answered', status: reportedStatusOf(ordinal, change) } }),
+  const instances = changes.map((change, ordinal) =>
+    instanceOf(ordinal, { report: { kind: 'Responded', status: reportedStatusOf(ordinal, change) } }),
   );
-  return comparisonOf(slots, clusterId, configurationOf(3));
+  return comparisonOf(instances, clusterId, configurationOf(3));
 }
 
 test('the member with the highest applied index determines the result', () => {

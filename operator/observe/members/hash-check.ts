@@ -1,6 +1,6 @@
 /** Reports the result of the members' consistency check: the CORRUPT alarm, with member names instead of IDs. */
 import type { ApiCluster } from '../../../client/api/membership.ts';
-import type { Comparison, Slot } from '../types.ts';
+import type { Comparison, ObservedInstance } from '../types.ts';
 
 /** The member ID that the alarm carries when no majority agrees on the data. */
 const UNKNOWN_MEMBER_ID = 0;
@@ -11,12 +11,12 @@ const UNKNOWN_MEMBER_ID = 0;
  * @param clusterId the cluster ID in the status; if undefined, members of any cluster are considered
  */
 export function comparisonOf(
-  slots: readonly Slot[],
+  instances: readonly ObservedInstance[],
   clusterId: string | undefined,
   configuration: ApiCluster | null,
 ): Comparison {
-  const reports = slots.flatMap(({ report }) =>
-    report?.kind === 'Answered' &&
+  const reports = instances.flatMap(({ report }) =>
+    report?.kind === 'Responded' &&
     report.status.state === 'Member' &&
     report.status.corrupt_members !== undefined &&
     (clusterId === undefined || report.status.cluster_id === clusterId)

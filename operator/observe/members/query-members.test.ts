@@ -7,7 +7,7 @@ import { recordingMembers, statusOf } from '../../actions/testing/observed.ts';
 import { issueCa, issueCertificate } from '../../certificates/issue.ts';
 import { MemberConnections } from '../../members/connections.ts';
 import { httpMembers } from '../../members/http-members.ts';
-import { configurationOf, ledSlots } from '../testing/healthy.ts';
+import { configurationOf, ledInstances } from '../testing/healthy.ts';
 import { queryMember, readConfiguration } from './query-members.ts';
 
 const validity = { nowMs: Date.now(), lifetimeMs: 3_600_000 };
@@ -59,20 +59,20 @@ test('another error is no TLS failure, even if the host name contains "certifica
 
 test('the health port is queried once after 200 ms of silence, and a late status still counts', async (t) => {
   t.mock.timers.enable({ apis: ['setTimeout'] });
-  const query = async (silenceMs: number, kind: 'Answered' | 'Unreachable') => {
+  const query = async (silenceMs: number, kind: 'Responded' | 'Unreachable') => {
     const calls: unknown[][] = [];
     const status = Promise.withResolvers();
     const report = queryMember(recordingMembers(calls, { status: () => status.promise }), 'db-0');
     t.mock.timers.tick(silenceMs);
     const callsInSilence = calls.length;
-    if (kind === 'Answered') status.resolve(statusOf('db-0', false));
+    if (kind === 'Responded') status.resolve(statusOf('db-0', false));
     else status.reject(new Error('no response'));
     assert.equal((await report).kind, kind);
     t.mock.timers.tick(1000);
     return [callsInSilence, calls.length];
   };
-  assert.deepEqual(await query(199, 'Answered'), [1, 1]);
-  assert.deepEqual(await query(200, 'Answered'), [2, 2]);
+  assert.deepEqual(await query(199, 'Responded'), [1, 1]);
+  assert.deepEqual(await query(200, 'Responded'), [2, 2]);
   assert.deepEqual(await query(0, 'Unreachable'), [1, 2]);
   assert.deepEqual(await query(2000, 'Unreachable'), [2, 2]);
 });
@@ -80,7 +80,7 @@ test('the health port is queried once after 200 ms of silence, and a late status
 test('a configuration of another cluster is not used, although the members reported the right ID before', async () => {
   const ours = configurationOf(3);
   const read = async (response: object) =>
-    (await readConfiguration(recordingMembers([], { cluster: () => response }), ledSlots(), ours.cluster_id))
+    (await readConfiguration(recordingMembers([], { cluster: () => response }), ledInstances(), ours.cluster_id))
       .configuration;
   assert.equal(await read(ours), ours);
   assert.equal(await read({ ...ours, cluster_id: 'another' }), null);

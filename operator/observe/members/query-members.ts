@@ -4,21 +4,21 @@ import type { ApiCluster } from '../../../client/api/membership.ts';
 import type { ApiStatus } from '../../../client/api/status.ts';
 import { classifyConnectionError } from '../../../client/calls/connection-errors.ts';
 import type { Members } from '../../members/types.ts';
-import type { MemberReport, Slot } from '../types.ts';
-import type { EmptySlot } from './slots.ts';
+import type { MemberReport, ObservedInstance } from '../types.ts';
+import type { UnqueriedInstance } from './instances.ts';
 
 /** After this much silence, the health port is queried too, so that a hung member costs one timeout instead of two. */
 const HEDGE_AFTER_MS = 200;
 
 export async function queryMembers(
   members: Members,
-  slots: readonly EmptySlot[],
+  instances: readonly UnqueriedInstance[],
   usesTls: boolean,
-): Promise<readonly Slot[]> {
+): Promise<readonly ObservedInstance[]> {
   return Promise.all(
-    slots.map(async (slot) => ({
-      ...slot,
-      report: slot.pod?.phase === 'Running' ? await queryMember(members, slot.name, usesTls) : null,
+    instances.map(async (instance) => ({
+      ...instance,
+      report: instance.pod?.phase === 'Running' ? await queryMember(members, instance.name, usesTls) : null,
     })),
   );
 }
@@ -30,7 +30,7 @@ export async function queryMember(members: Members, name: string, usesTls = fals
   }, HEDGE_AFTER_MS);
   try {
     const status = await members.status(name);
-    if (status.name === name) return { kind: 'Answered', status };
+    if (status.name === name) return { kind: 'Responded', status };
     // The address of a deleted pod may have been reused.
     return { kind: 'Unreachable', error: `another member, ${status.name}, responds at its address` };
   } catch (error) {
@@ -56,11 +56,11 @@ export type ConfigurationReading =
  */
 export async function readConfiguration(
   members: Members,
-  slots: readonly Slot[],
+  instances: readonly ObservedInstance[],
   clusterId: string | undefined,
 ): Promise<ConfigurationReading> {
-  const candidates = slots.flatMap(({ name, report }) =>
-    report?.kind === 'Answered' && report.status.state === 'Member' ? [{ name, status: report.status }] : [],
+  const candidates = instances.flatMap(({ name, report }) =>
+    report?.kind === 'Responded' && report.status.state === 'Member' ? [{ name, status: report.status }] : [],
   );
   const ids = new Set(candidates.map(({ status }) => status.cluster_id));
   if (clusterId === undefined && ids.size > 1) return none('the members report different cluster IDs');

@@ -34,7 +34,7 @@ export function volumeView(
   );
   const phase = status?.phase === 'Bound' || status?.phase === 'Lost' ? status.phase : 'Pending';
   const isMarked = known[annotations.incarnation] !== undefined;
-  const isCopy = judgeCopy(claim, cluster);
+  const isCopy = detectCopy(claim, cluster);
   const minRevision = Number(known[annotations.minRevision]);
   const hasSource = Boolean(spec?.volumeName || spec?.selector || spec?.dataSource || spec?.dataSourceRef);
   const className = spec?.storageClassName;
@@ -75,7 +75,7 @@ export function volumeView(
 }
 
 /** Whether the annotations or the status show that the claim is a copy; null if neither knows the claim. */
-function judgeCopy({ metadata }: Stored<PersistentVolumeClaim>, cluster: RaftCluster): boolean | null {
+function detectCopy({ metadata }: Stored<PersistentVolumeClaim>, cluster: RaftCluster): boolean | null {
   const known = metadata.annotations ?? {};
   const claimUid = known[annotations.claimUid];
   if (claimUid === 'copy') return true;

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { type RaftClusterSpecInput, raftClusterSpec } from '../../api/spec.ts';
 import type { Node, PersistentVolume } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/types.ts';
-import type { Slot } from '../types.ts';
+import type { ObservedInstance } from '../types.ts';
 import { crowdedNode, lacksNodes, nodesFor } from './critical-node.ts';
 
 const placed = (...nodes: string[]) => {
@@ -13,7 +13,7 @@ const placed = (...nodes: string[]) => {
   });
   return crowdedNode(
     members,
-    names.map((name, ordinal) => ({ name, pod: { node: { name: nodes[ordinal] } } }) as unknown as Slot),
+    names.map((name, ordinal) => ({ name, pod: { node: { name: nodes[ordinal] } } }) as unknown as ObservedInstance),
   );
 };
 

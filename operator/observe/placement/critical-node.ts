@@ -9,7 +9,7 @@ import { spreadsMembers } from '../../api/spec/pod.ts';
 import type { RaftClusterSpec } from '../../api/types.ts';
 import type { Node, PersistentVolume } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/types.ts';
-import type { CriticalNode, Slot } from '../types.ts';
+import type { CriticalNode, ObservedInstance } from '../types.ts';
 import { isSuitable, selects } from './node-constraints.ts';
 
 /**
@@ -18,14 +18,14 @@ import { isSuitable, selects } from './node-constraints.ts';
  */
 export function crowdedNode(
   members: readonly ApiMember[],
-  slots: readonly Slot[],
+  instances: readonly ObservedInstance[],
 ): Pick<CriticalNode, 'name' | 'voters'> | null {
   const names = members.filter(({ role }) => role === 'Voter').map(({ name }) => name);
   if (names.length <= 2) return null;
-  const placed = slots.filter(({ name, pod }) => names.includes(name) && pod?.node != null);
+  const placed = instances.filter(({ name, pod }) => names.includes(name) && pod?.node != null);
   for (const [name, there] of Map.groupBy(placed, ({ pod }) => pod!.node!.name)) {
     if (there.length > 1 && names.length - there.length < Math.floor(names.length / 2) + 1) {
-      return { name, voters: there.map((slot) => slot.name) };
+      return { name, voters: there.map((instance) => instance.name) };
     }
   }
   return null;

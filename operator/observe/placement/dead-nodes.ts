@@ -25,12 +25,12 @@ export async function dryRunDeletion(
 }
 
 export async function observeDeadNodes(
-  { cluster, sets, slots, nowMs }: Pick<Observed, 'cluster' | 'sets' | 'slots' | 'nowMs'>,
+  { cluster, sets, instances, nowMs }: Pick<Observed, 'cluster' | 'sets' | 'instances' | 'nowMs'>,
   source: Pick<Source, 'nodes' | 'persistentVolumes' | 'storageClasses' | 'clusters'>,
   checkDeletion: CheckDeletion | undefined,
 ): Promise<Pick<Observed, 'successors' | 'claimDeletions'>> {
   const { spec, metadata } = cluster;
-  const affected = slots.filter((slot) => findHomeNode(slot)?.isReady === false);
+  const affected = instances.filter((instance) => findHomeNode(instance)?.isReady === false);
   if (spec.healing.deadNodeAfterSeconds === undefined || affected.length === 0) return {};
   const [nodes, volumes, classes, clusters] = await Promise.all([
     source.nodes(),
@@ -38,16 +38,19 @@ export async function observeDeadNodes(
     source.storageClasses(),
     source.clusters(),
   ]);
-  const inventory = { cluster, sets, slots, nodes, volumes, classes, clusters };
-  const successors = affected.map((slot) => ({
-    name: slot.name,
-    lacks: findSuccessorNeed(slot, inventory),
-    isMovable: hasMovableDisk(slot, inventory),
+  const inventory = { cluster, sets, instances, nodes, volumes, classes, clusters };
+  const successors = affected.map((instance) => ({
+    name: instance.name,
+    lacks: findSuccessorNeed(instance, inventory),
+    isMovable: hasMovableDisk(instance, inventory),
   }));
   if (checkDeletion === undefined) return { successors };
   const deadBeforeMs = nowMs - spec.healing.deadNodeAfterSeconds * 1000;
   const checks = affected
-    .filter((slot) => (findHomeNode(slot)?.unreadySinceMs ?? nowMs) <= deadBeforeMs && slot.report?.kind !== 'Answered')
+    .filter(
+      (instance) =>
+        (findHomeNode(instance)?.unreadySinceMs ?? nowMs) <= deadBeforeMs && instance.report?.kind !== 'Responded',
+    )
     .flatMap(({ volume }) => (volume?.ownerUid === metadata.uid && !volume.isTerminating ? volume.name : []))
     .map(async (name) => ({
       name,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { configurationOf, memberOf, podOf, slotOf } from '../testing/healthy.ts';
+import { configurationOf, instanceOf, memberOf, podOf } from '../testing/healthy.ts';
 import { createNode } from '../testing/nodes.ts';
 import { findQuorumZone } from './quorum-zone.ts';
 
@@ -11,8 +11,8 @@ function find(
   nodes = threeZones,
   members = configurationOf(zones.length).members,
 ) {
-  const slots = zones.map((zone, n) => slotOf(n, { pod: podOf(n, { node: { ...podOf(n).node!, zone } }) }));
-  return findQuorumZone(members, slots, { nodes: async () => nodes });
+  const instances = zones.map((zone, n) => instanceOf(n, { pod: podOf(n, { node: { ...podOf(n).node!, zone } }) }));
+  return findQuorumZone(members, instances, { nodes: async () => nodes });
 }
 
 test('a zone with a quorum of the voters is found', async () => {

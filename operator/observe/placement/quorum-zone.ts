@@ -1,7 +1,7 @@
 import type { ApiMember } from '../../../client/api/membership.ts';
 import { nodeView } from '../pods/pod-view.ts';
 import type { Source } from '../source.ts';
-import type { QuorumZone, Slot } from '../types.ts';
+import type { ObservedInstance, QuorumZone } from '../types.ts';
 
 /** With fewer zones or voters, no placement survives the loss of every zone. */
 const MIN_SPREAD = 3;
@@ -9,12 +9,12 @@ const MIN_SPREAD = 3;
 /** The zone that holds a quorum of the voters, although ready nodes exist in enough zones to avoid that. */
 export async function findQuorumZone(
   members: readonly ApiMember[],
-  slots: readonly Slot[],
+  instances: readonly ObservedInstance[],
   source: Pick<Source, 'nodes'>,
 ): Promise<QuorumZone | undefined> {
   const voters = members.filter(({ role }) => role === 'Voter').map(({ name }) => name);
   if (voters.length < MIN_SPREAD) return undefined;
-  const byZone = Map.groupBy(voters, (voter) => slots.find(({ name }) => name === voter)?.pod?.node?.zone);
+  const byZone = Map.groupBy(voters, (voter) => instances.find(({ name }) => name === voter)?.pod?.node?.zone);
   const [name, quorum = []] = [...byZone].find(([, { length }]) => length > voters.length / 2) ?? [];
   if (name === undefined) return undefined;
   const ready = (await source.nodes())

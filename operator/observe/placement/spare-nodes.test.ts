@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { RaftClusterSpecInput } from '../../api/types.ts';
-import { clusterOf, ledSlots, podOf } from '../testing/healthy.ts';
+import { clusterOf, ledInstances, podOf } from '../testing/healthy.ts';
 import { createNode } from '../testing/nodes.ts';
 import { listSpareNodes } from './spare-nodes.ts';
 
-const slots = ledSlots([2, { pod: podOf(2, { node: { ...podOf(2).node!, isReady: false } }) }]);
+const instances = ledInstances([2, { pod: podOf(2, { node: { ...podOf(2).node!, isReady: false } }) }]);
 const inUse = [
   createNode('node-0', 'zone-0'),
   createNode('node-1', 'zone-1'),
@@ -15,7 +15,7 @@ const [inOwnZone, inOtherZone] = [createNode('spare', 'zone-2'), createNode('spa
 const labelSelector = { matchLabels: { 'quorate.dev/cluster': 'db' } };
 
 function canMove(scheduling: RaftClusterSpecInput['scheduling'], ...spare: typeof inUse): boolean {
-  return listSpareNodes(clusterOf({ scheduling }), slots[2]!, slots, [...inUse, ...spare]).length > 0;
+  return listSpareNodes(clusterOf({ scheduling }), instances[2]!, instances, [...inUse, ...spare]).length > 0;
 }
 
 test('a replacement may share a node, unless anti-affinity is required', () => {

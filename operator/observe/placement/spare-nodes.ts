@@ -7,7 +7,7 @@ import { labels, operatorName } from '../../api/names.ts';
 import type { RaftCluster, RaftClusterSpec } from '../../api/types.ts';
 import type { Node, PodSpec } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/types.ts';
-import { findHomeNode, type Slot } from '../types.ts';
+import { findHomeNode, type ObservedInstance } from '../types.ts';
 import { expressionSchema, isSuitable } from './node-constraints.ts';
 
 export const ZONE = 'topology.kubernetes.io/zone';
@@ -23,21 +23,21 @@ type Requirements = {
 type Spread = { readonly topologyKey: string; readonly maxSkew: number };
 
 /** A member, and the node that it occupies, if any. */
-export type Placement = Pick<Slot, 'name' | 'set'> & { readonly node: string | undefined };
+export type Placement = Pick<ObservedInstance, 'name' | 'set'> & { readonly node: string | undefined };
 
-export function placementOf(slot: Slot): Placement {
-  return { name: slot.name, set: slot.set, node: findHomeNode(slot)?.name };
+export function placementOf(instance: ObservedInstance): Placement {
+  return { name: instance.name, set: instance.set, node: findHomeNode(instance)?.name };
 }
 
-/** The nodes on which `spec.scheduling` allows the slot's pod, once it has left its node. */
+/** The nodes on which `spec.scheduling` allows the instance's pod, once it has left its node. */
 export function listSpareNodes(
   cluster: RaftCluster,
-  slot: Slot,
-  slots: readonly Slot[],
+  instance: ObservedInstance,
+  instances: readonly ObservedInstance[],
   nodes: readonly Stored<Node>[],
 ): readonly Stored<Node>[] {
-  const member = placementOf(slot);
-  return (listNodesBesideMembers(cluster, member, slots.map(placementOf), nodes) ?? []).filter(
+  const member = placementOf(instance);
+  return (listNodesBesideMembers(cluster, member, instances.map(placementOf), nodes) ?? []).filter(
     (node) => node.metadata.name !== member.node && isSuitable(node, cluster.spec.scheduling),
   );
 }

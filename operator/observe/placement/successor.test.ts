@@ -5,9 +5,9 @@ import { trimPersistentVolume } from '../../cache/trim-objects.ts';
 import type { Node, PersistentVolume, StorageClass } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/types.ts';
 import { nodeView } from '../pods/pod-view.ts';
-import { clusterOf, podOf, slotOf, volumeOf, votersSet } from '../testing/healthy.ts';
+import { clusterOf, instanceOf, podOf, volumeOf, votersSet } from '../testing/healthy.ts';
 import { createNode } from '../testing/nodes.ts';
-import type { Slot, SuccessorNeed } from '../types.ts';
+import type { ObservedInstance, SuccessorNeed } from '../types.ts';
 import { ZONE } from './spare-nodes.ts';
 import { findSuccessorNeed, type Inventory } from './successor.ts';
 
@@ -47,12 +47,12 @@ type Situation = Partial<Inventory> & {
   /** One character for the zone of each node, or `-` for none. The voters' nodes precede the space. */
   readonly zones?: string;
   readonly spares?: Inventory['volumes'];
-  readonly slot?: Partial<Slot>;
-  readonly neighbor?: Partial<Slot>;
+  readonly instance?: Partial<ObservedInstance>;
+  readonly neighbor?: Partial<ObservedInstance>;
 };
 
 /** The first voter's node is dead. By default, n3 is spare and has a static volume. */
-function findNeed({ zones = '--- -', spares = [createVolume('n3')], slot, neighbor, ...change }: Situation) {
+function findNeed({ zones = '--- -', spares = [createVolume('n3')], instance, neighbor, ...change }: Situation) {
   const nodes = zones
     .replace(' ', '')
     .split('')
@@ -65,20 +65,20 @@ function findNeed({ zones = '--- -', spares = [createVolume('n3')], slot, neighb
       const labels = { [HOST]: name, ...(index === 0 && { [DRIVER]: name }), ...(zone !== '-' && { [ZONE]: zone }) };
       return { ...createNode(name, zone, { status }), metadata: { ...meta(name), labels } };
     });
-  const slots = nodes.slice(0, zones.indexOf(' ')).map((node, ordinal) => {
+  const instances = nodes.slice(0, zones.indexOf(' ')).map((node, ordinal) => {
     const pod = podOf(ordinal, { node: nodeView(node.metadata.name, node) });
-    return slotOf(ordinal, {
+    return instanceOf(ordinal, {
       pod,
       volume: volumeOf(ordinal, { diskName: ordinal === 0 ? 'on-n0' : 'other' }),
-      ...[slot, neighbor][ordinal],
+      ...[instance, neighbor][ordinal],
     });
   });
   const volumes = [createVolume('n0'), ...spares].map(trimPersistentVolume);
-  const cluster = clusterOf({ replicas: slots.length });
-  return findSuccessorNeed(slots[0]!, {
+  const cluster = clusterOf({ replicas: instances.length });
+  return findSuccessorNeed(instances[0]!, {
     cluster,
     sets: { Voters: votersSet, Readers: null },
-    slots,
+    instances,
     nodes,
     volumes,
     classes: [staticClass],
@@ -128,7 +128,7 @@ const cases: Readonly<Record<string, readonly [Situation, SuccessorNeed | null]>
   'a disk that lists every node': [sharedBy('In', 'n0', 'n1', 'n2'), null],
   'a disk that lists some nodes': [sharedBy('In', 'n0', 'n1'), 'NodeWithoutVoter'],
   'a local disk and no spare node': [provisioned('--- '), 'NodeWithoutVoter'],
-  'a read replica and no spare node': [{ ...provisioned('--- '), slot: { set: 'Readers' } }, null],
+  'a read replica and no spare node': [{ ...provisioned('--- '), instance: { set: 'Readers' } }, null],
   'a spare node that another successor will take': [
     { ...provisioned('----- -'), neighbor: { volume: null } },
     'NodeWithoutVoter',

@@ -10,7 +10,7 @@ import { findDefaultClass, hasProvisioner, listBindableVolumes } from './spare-v
 
 /** @param checkDeletion absent outside the operator, where the permissions differ */
 export async function findVolumeObstacle(
-  { cluster, sets, slots }: Pick<Observed, 'cluster' | 'sets' | 'slots'>,
+  { cluster, sets, instances }: Pick<Observed, 'cluster' | 'sets' | 'instances'>,
   source: Pick<Source, 'persistentVolumes' | 'storageClasses'>,
   checkDeletion: CheckDeletion | undefined,
 ): Promise<string | undefined> {
@@ -19,7 +19,7 @@ export async function findVolumeObstacle(
     ...(['Voters', 'Readers'] as const).flatMap((set) =>
       sets[set] === null ? [] : [[statefulSetKind, setName(name, set)] as const],
     ),
-    ...slots.flatMap(({ volume }) =>
+    ...instances.flatMap(({ volume }) =>
       volume === null || volume.isReleased ? [] : [[persistentVolumeClaimKind, volume.name] as const],
     ),
   ];

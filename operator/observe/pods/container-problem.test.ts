@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { decide } from '../../decide/decide.ts';
 import { viewOf } from '../../view/cluster-view.ts';
 import { whyUnresponsive } from '../../view/pod-diagnosis.ts';
-import { ledSlots, podOf, settledOf } from '../testing/healthy.ts';
+import { ledInstances, podOf, settledOf } from '../testing/healthy.ts';
 import { podView } from './pod-view.ts';
 
 const running = { state: { running: {} }, ready: true, started: true };
@@ -74,9 +74,12 @@ test("other containers are not blamed for the member's own failure", () => {
 
 test('the plan names a sidecar that takes a healthy member out of the Service', () => {
   const containerProblem = diagnosis({}, { member: running, agent: { ...running, ready: false } });
-  const slots = ledSlots([
+  const instances = ledInstances([
     2,
     { pod: podOf(2, { isReady: false, containerProblem: { cause: 'Starting', message: containerProblem } }) },
   ]);
-  assert.equal(decide(viewOf(settledOf({}, {}, { slots }))).plan.reason, 'container agent of pod db-2 is not ready');
+  assert.equal(
+    decide(viewOf(settledOf({}, {}, { instances }))).plan.reason,
+    'container agent of pod db-2 is not ready',
+  );
 });

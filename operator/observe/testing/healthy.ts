@@ -5,7 +5,7 @@ import { podHost, podName, ports, volumeName } from '../../api/names.ts';
 import { type RaftClusterSpecInput, raftClusterSpec } from '../../api/spec.ts';
 import { finalizer, type RaftCluster, type RaftClusterStatus } from '../../api/types.ts';
 import type { Decision, Plan } from '../../plan/decision.ts';
-import type { Observed, PodView, SetView, Slot, VolumeView } from '../types.ts';
+import type { Observed, ObservedInstance, PodView, SetView, VolumeView } from '../types.ts';
 
 export const startMs: number = Date.parse('2026-01-02T03:04:05.000Z');
 export const image = 'quorate:1.0.0';
@@ -122,7 +122,7 @@ export function volumeOf(ordinal: number, change: Partial<VolumeView> = {}): Vol
   };
 }
 
-export function slotOf(ordinal: number, change: Partial<Slot> = {}): Slot {
+export function instanceOf(ordinal: number, change: Partial<ObservedInstance> = {}): ObservedInstance {
   const { name, peer_address } = memberOf(ordinal);
   return {
     set: 'Voters',
@@ -131,18 +131,18 @@ export function slotOf(ordinal: number, change: Partial<Slot> = {}): Slot {
     peerAddress: peer_address,
     pod: podOf(ordinal),
     volume: volumeOf(ordinal),
-    report: { kind: 'Answered', status: reportedStatusOf(ordinal) },
+    report: { kind: 'Responded', status: reportedStatusOf(ordinal) },
     ...change,
   };
 }
 
 /** A member that has no data yet, on a volume that the operator has marked. */
-export function emptySlotOf(ordinal: number): Slot {
+export function emptyInstanceOf(ordinal: number): ObservedInstance {
   const { cluster_id: _, member_id: __, role: ___, leader: ____, ...status } = reportedStatusOf(ordinal);
-  return slotOf(ordinal, {
+  return instanceOf(ordinal, {
     pod: podOf(ordinal, { isReady: false, roleLabel: null }),
     volume: volumeOf(ordinal, { clusterId: null, memberId: null }),
-    report: { kind: 'Answered', status: { ...status, state: 'Parked', reason: 'NoData' } },
+    report: { kind: 'Responded', status: { ...status, state: 'Parked', reason: 'NoData' } },
   });
 }
 
@@ -157,7 +157,7 @@ export function observedOf(change: Partial<Observed> = {}): Observed {
     origin: { kind: 'Marked' },
     templateHashes: { Voters: 'now', Readers: 'now' },
     sets: { Voters: null, Readers: null },
-    slots: Array.from({ length: voters }, (_, ordinal) => slotOf(ordinal)),
+    instances: Array.from({ length: voters }, (_, ordinal) => instanceOf(ordinal)),
     configuration: configurationOf(voters),
     configurationError: null,
     comparison: { kind: 'Equal' },
@@ -186,12 +186,12 @@ export function peerOf(id: number): NonNullable<ApiStatus['peers']>[number] {
   return { id, match: 9, state: 'Replicate', last_contact_ms: 10, round_trip_ms: 1 };
 }
 
-/** Three healthy slots. Unlike with `slotOf`, the leader's status also lists its followers. */
-export function ledSlots(...changes: readonly [number, Partial<Slot>][]): Slot[] {
+/** Three healthy instances. Unlike with `instanceOf`, the leader's status also lists its followers. */
+export function ledInstances(...changes: readonly [number, Partial<ObservedInstance>][]): ObservedInstance[] {
   return [0, 1, 2].map((ordinal) => {
     const leads: Partial<ApiStatus> = ordinal === 0 ? { peers: [peerOf(2), peerOf(3)], last_index: 9 } : {};
     const change = changes.find(([changed]) => changed === ordinal)?.[1];
-    return slotOf(ordinal, { report: { kind: 'Answered', status: reportedStatusOf(ordinal, leads) }, ...change });
+    return instanceOf(ordinal, { report: { kind: 'Responded', status: reportedStatusOf(ordinal, leads) }, ...change });
   });
 }
 
@@ -221,7 +221,7 @@ export function settledOf(
   return observedOf({
     cluster: { ...cluster, metadata: { ...cluster.metadata, finalizers: [finalizer] } },
     sets: { Voters: votersSet, Readers: null },
-    slots: ledSlots(),
+    instances: ledInstances(),
     ...change,
   });
 }

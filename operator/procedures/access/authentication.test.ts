@@ -1,21 +1,21 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { decide } from '../../decide/decide.ts';
-import { ledSlots, peerOf, reportedStatusOf, settledOf } from '../../observe/testing/healthy.ts';
+import { ledInstances, peerOf, reportedStatusOf, settledOf } from '../../observe/testing/healthy.ts';
 import { viewOf } from '../../view/cluster-view.ts';
 
 /** Decides for a cluster whose members report these authentication states; undefined stands for no report. */
 function deciding(authentication: 'Enabled' | 'Disabled' | undefined, reported: readonly (boolean | undefined)[]) {
-  const slots = ledSlots().map((slot, ordinal) => {
+  const instances = ledInstances().map((instance, ordinal) => {
     const leads = ordinal === 0 ? { peers: [peerOf(2), peerOf(3)], last_index: 9 } : {};
     const isEnabled = reported[ordinal];
     const reports = isEnabled === undefined ? {} : { auth_enabled: isEnabled };
     return {
-      ...slot,
-      report: { kind: 'Answered', status: reportedStatusOf(ordinal, { ...leads, ...reports }) } as const,
+      ...instance,
+      report: { kind: 'Responded', status: reportedStatusOf(ordinal, { ...leads, ...reports }) } as const,
     };
   });
-  return decide(viewOf(settledOf(authentication === undefined ? {} : { authentication }, {}, { slots })));
+  return decide(viewOf(settledOf(authentication === undefined ? {} : { authentication }, {}, { instances })));
 }
 
 test('authentication is set to match the spec, and the plan warns who will be locked out', () => {

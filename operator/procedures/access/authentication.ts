@@ -1,5 +1,5 @@
 /**
- * Enables or disables authentication, as view/access.ts decides. The current state comes from the members, because it
+ * Enables or disables authentication, as wanted-access.ts decides. The current state comes from the members, because it
  * can originate elsewhere: retained volumes, a backup or `quorate auth enable`.
  */
 

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { ApiStatus } from '../../../client/api/status.ts';
 import type { RaftClusterSpecInput } from '../../api/spec.ts';
 import { decide } from '../../decide/decide.ts';
-import { ledSlots, settledOf, votersSet } from '../../observe/testing/healthy.ts';
+import { ledInstances, settledOf, votersSet } from '../../observe/testing/healthy.ts';
 import type { AccessView, AdmittedClients, OtherPolicy, PodView, PoliciesView } from '../../observe/types.ts';
 import { statusOf } from '../../status/status-of.ts';
 import { type ClusterView, viewOf } from '../../view/cluster-view.ts';
@@ -37,13 +37,13 @@ function other(admits: AdmittedClients, selects: Partial<OtherPolicy['selects']>
 function viewIn({ spec = {}, reports = { auth_enabled: false }, hasFormed = true, ...access }: Scene): ClusterView {
   const { raftUser = null, isExposed = false, pods, set, ...given } = access;
   const policies = { hasDefault: false, hasDeclared: false, others: [], ...given };
-  const slots = ledSlots().map(({ report, ...slot }) => ({
-    ...slot,
-    pod: { ...slot.pod!, ...pods },
-    report: reports && report?.kind === 'Answered' ? { ...report, status: { ...report.status, ...reports } } : null,
+  const instances = ledInstances().map(({ report, ...instance }) => ({
+    ...instance,
+    pod: { ...instance.pod!, ...pods },
+    report: reports && report?.kind === 'Responded' ? { ...report, status: { ...report.status, ...reports } } : null,
   }));
   const sets = { Voters: { ...votersSet, ...set }, Readers: null };
-  return viewOf(settledOf(spec, { hasFormed }, { slots, sets, access: { raftUser, isExposed, policies } }));
+  return viewOf(settledOf(spec, { hasFormed }, { instances, sets, access: { raftUser, isExposed, policies } }));
 }
 
 function check<T>(read: (view: ClusterView) => T, cases: readonly (readonly [Scene, T])[]): void {

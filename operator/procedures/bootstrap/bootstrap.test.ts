@@ -11,17 +11,17 @@ import {
   clusterId,
   clusterOf,
   configurationOf,
+  instanceOf,
   memberOf,
   observedOf,
   peerOf,
   podOf,
   reportedStatusOf,
   settledOf,
-  slotOf,
   volumeOf,
   votersSet,
 } from '../../observe/testing/healthy.ts';
-import type { Observed, Slot } from '../../observe/types.ts';
+import type { Observed, ObservedInstance } from '../../observe/types.ts';
 import { viewOf } from '../../view/cluster-view.ts';
 import { digest } from '../../view/digest.ts';
 
@@ -38,11 +38,11 @@ const founding = {
 };
 const read: ApiBootstrap = { ...founding, snapshot_sha256: 'ab' };
 
-function forming(slots: readonly Slot[], status: RaftClusterStatus): Observed {
+function forming(instances: readonly ObservedInstance[], status: RaftClusterStatus): Observed {
   const cluster = clusterOf(restore, { founding, target: { replicas: 3, readReplicas: 0, generation: 1 }, ...status });
   return observedOf({
     cluster: { ...cluster, metadata: { ...cluster.metadata, finalizers: ['quorate.dev/volumes'] } },
-    slots,
+    instances,
     sets: { Voters: { ...votersSet, snapshot: source }, Readers: null },
     configuration: null,
     configurationError: 'no member has a leader',
@@ -51,53 +51,55 @@ function forming(slots: readonly Slot[], status: RaftClusterStatus): Observed {
 
 const before: RaftClusterStatus = { hasFormed: false, clusterID: undefined };
 
-function emptySlot(ordinal: number, templateHash = 'now'): Slot {
+function emptyInstance(ordinal: number, templateHash = 'now'): ObservedInstance {
   const { name, peer_address, incarnation, client_url, version, format, uptime_seconds } = reportedStatusOf(ordinal);
   const checkClusterId = { name, peer_address, incarnation, client_url, version, format, uptime_seconds };
   const status: ApiStatus = { ...checkClusterId, state: 'Parked', reason: 'NoData' };
   const volume = volumeOf(ordinal, { clusterId: null, memberId: null });
   const pod = podOf(ordinal, { isReady: false, templateHash, snapshot: templateHash === 'before' ? source : null });
-  return slotOf(ordinal, { volume, pod, report: { kind: 'Answered', status } });
+  return instanceOf(ordinal, { volume, pod, report: { kind: 'Responded', status } });
 }
 
 const volume = (ordinal: number) => volumeOf(ordinal, { restoredFrom: digest(restore.bootstrap.restore) });
-const acceptedSlot = (ordinal: number): Slot =>
-  slotOf(ordinal, {
+const acceptedInstance = (ordinal: number): ObservedInstance =>
+  instanceOf(ordinal, {
     volume: volume(ordinal),
-    report: { kind: 'Answered', status: reportedStatusOf(ordinal, { founding: read, leader: 0, role: 'Follower' }) },
+    report: { kind: 'Responded', status: reportedStatusOf(ordinal, { founding: read, leader: 0, role: 'Follower' }) },
   });
 
-const unreachable: Partial<Slot> = { report: { kind: 'Unreachable', error: 'no answer' } };
+const unreachable: Partial<ObservedInstance> = { report: { kind: 'Unreachable', error: 'no answer' } };
 
 test('the first initial member reads the snapshot before the others', () => {
-  const { action } = decide(viewOf(forming([emptySlot(2), emptySlot(0), emptySlot(1)], before)));
-  assert.deepEqual(action, { kind: 'Bootstrap', record: founding, slots: ['db-0', 'db-1', 'db-2'] });
+  const { action } = decide(viewOf(forming([emptyInstance(2), emptyInstance(0), emptyInstance(1)], before)));
+  assert.deepEqual(action, { kind: 'Bootstrap', record: founding, instances: ['db-0', 'db-1', 'db-2'] });
 });
 
 test('no other member reads the snapshot while the first is unavailable', () => {
   const { action, plan } = decide(
-    viewOf(forming([{ ...emptySlot(0), ...unreachable }, emptySlot(1), emptySlot(2)], before)),
+    viewOf(forming([{ ...emptyInstance(0), ...unreachable }, emptyInstance(1), emptyInstance(2)], before)),
   );
   assert.equal(action, null);
   assert.deepEqual(plan.blockers, ['db-0 is not responding']);
 });
 
 test('the next initial member reads the snapshot only if the first is known to have lost its data directory', () => {
-  const decideWith = (...first: readonly Slot[]) =>
-    decide(viewOf(forming([...first, emptySlot(1), emptySlot(2)], before)));
+  const decideWith = (...first: readonly ObservedInstance[]) =>
+    decide(viewOf(forming([...first, emptyInstance(1), emptyInstance(2)], before)));
   const unmarked = volumeOf(0, { incarnation: null, clusterId: null, memberId: null });
-  for (const unknown of [[], [{ ...emptySlot(0), ...unreachable, volume: unmarked }]])
+  for (const unknown of [[], [{ ...emptyInstance(0), ...unreachable, volume: unmarked }]])
     assert.notEqual(decideWith(...unknown).action?.kind, 'Bootstrap');
-  const wiped = { ...emptySlot(0), ...unreachable, volume: { ...unmarked, incarnation: 'another' } };
-  assert.deepEqual(decideWith(wiped).action, { kind: 'Bootstrap', record: founding, slots: ['db-1', 'db-2'] });
+  const wiped = { ...emptyInstance(0), ...unreachable, volume: { ...unmarked, incarnation: 'another' } };
+  assert.deepEqual(decideWith(wiped).action, { kind: 'Bootstrap', record: founding, instances: ['db-1', 'db-2'] });
 });
 
 test('late initial members must read the same snapshot, and keep their pods until they do', () => {
   const status = { hasFormed: true, clusterID: clusterId };
-  const { action } = decide(viewOf(forming([acceptedSlot(0), acceptedSlot(1), emptySlot(2, 'before')], status)));
-  assert.deepEqual(action, { kind: 'Bootstrap', record: read, slots: ['db-2'] });
-  const silent = [0, 1].map((ordinal) => ({ ...acceptedSlot(ordinal), ...unreachable }));
-  const withoutChecksum = decide(viewOf(forming([...silent, emptySlot(2, 'before')], status)));
+  const { action } = decide(
+    viewOf(forming([acceptedInstance(0), acceptedInstance(1), emptyInstance(2, 'before')], status)),
+  );
+  assert.deepEqual(action, { kind: 'Bootstrap', record: read, instances: ['db-2'] });
+  const silent = [0, 1].map((ordinal) => ({ ...acceptedInstance(ordinal), ...unreachable }));
+  const withoutChecksum = decide(viewOf(forming([...silent, emptyInstance(2, 'before')], status)));
   assert.notEqual(withoutChecksum.action?.kind, 'Bootstrap');
 });
 
@@ -105,31 +107,34 @@ test('an initial member that restarted without the snapshot before accepting the
   const status = { hasFormed: true, clusterID: clusterId };
   const silent = { ...peerOf(3), match: 0, state: 'Probe' as const, last_contact_ms: null };
   const leader = reportedStatusOf(0, { founding: read, peers: [peerOf(2), silent], last_index: 9 });
-  const slots = [
-    slotOf(0, { volume: volume(0), report: { kind: 'Answered', status: leader } }),
-    slotOf(1, { volume: volume(1), report: { kind: 'Answered', status: reportedStatusOf(1, { founding: read }) } }),
-    { ...emptySlot(2), volume: volume(2) },
+  const instances = [
+    instanceOf(0, { volume: volume(0), report: { kind: 'Responded', status: leader } }),
+    instanceOf(1, {
+      volume: volume(1),
+      report: { kind: 'Responded', status: reportedStatusOf(1, { founding: read }) },
+    }),
+    { ...emptyInstance(2), volume: volume(2) },
   ];
-  const { action } = decide(viewOf({ ...forming(slots, status), configuration: configurationOf(3) }));
+  const { action } = decide(viewOf({ ...forming(instances, status), configuration: configurationOf(3) }));
   assert.ok(action?.kind === 'Record', JSON.stringify(action));
   assert.equal(action.status.replacing?.name, 'db-2');
 });
 
 test('the bootstrap record is saved only when every pod has the snapshot and no volume is terminating', () => {
   const unwritten = { ...before, founding: undefined, restored: { from: url } };
-  const withSnapshot = (ordinal: number): Slot => ({
-    ...emptySlot(ordinal),
+  const withSnapshot = (ordinal: number): ObservedInstance => ({
+    ...emptyInstance(ordinal),
     pod: podOf(ordinal, { isReady: false, snapshot: source }),
   });
-  const actionOf = (slots: readonly Slot[]) => decide(viewOf(forming(slots, unwritten))).action;
+  const actionOf = (instances: readonly ObservedInstance[]) => decide(viewOf(forming(instances, unwritten))).action;
   const ready = actionOf([0, 1, 2].map(withSnapshot));
   assert.ok(ready?.kind === 'Record' && ready.status.founding !== undefined);
-  const older = actionOf([emptySlot(0), withSnapshot(1), withSnapshot(2)]);
+  const older = actionOf([emptyInstance(0), withSnapshot(1), withSnapshot(2)]);
   assert.ok(older?.kind === 'DeletePod');
   assert.equal(older.pod.name, 'db-0');
   const corrected = actionOf(
     [0, 1, 2].map((ordinal) => ({
-      ...emptySlot(ordinal),
+      ...emptyInstance(ordinal),
       ...unreachable,
       pod: podOf(ordinal, { isReady: false, snapshot: urlDigest('https://typo/1') }),
     })),
@@ -143,16 +148,16 @@ test('the bootstrap record is saved only when every pod has the snapshot and no 
 
 test('a recreated RaftCluster sends the bootstrap record to an initial member that missed it', () => {
   const { snapshot_path: _, ...record } = founding;
-  const reported = slotOf(0, { report: { kind: 'Answered', status: reportedStatusOf(0, { founding: record }) } });
-  const slots = [reported, slotOf(1), { ...emptySlot(2), volume: volumeOf(2) }];
-  const { action } = decide(viewOf(settledOf({}, {}, { slots })));
-  assert.deepEqual(action, { kind: 'Bootstrap', record, slots: ['db-2'] });
+  const reported = instanceOf(0, { report: { kind: 'Responded', status: reportedStatusOf(0, { founding: record }) } });
+  const instances = [reported, instanceOf(1), { ...emptyInstance(2), volume: volumeOf(2) }];
+  const { action } = decide(viewOf(settledOf({}, {}, { instances })));
+  assert.deepEqual(action, { kind: 'Bootstrap', record, instances: ['db-2'] });
 });
 
 test('a cluster that will follow another is bootstrapped as a standby', () => {
   const actionWith = (status: RaftClusterStatus) => {
     const observed = forming(
-      [0, 1, 2].map((ordinal) => emptySlot(ordinal)),
+      [0, 1, 2].map((ordinal) => emptyInstance(ordinal)),
       { ...before, founding: undefined, ...status },
     );
     const { spec } = clusterOf({ bootstrap: { follow: { endpoints: ['http://10.0.1.1:2379'] } } });
@@ -166,12 +171,12 @@ test('a cluster that will follow another is bootstrapped as a standby', () => {
 });
 
 test('all initial members receive the time of the restore', () => {
-  const slots = [0, 1, 2].map((ordinal) => ({
-    ...emptySlot(ordinal),
+  const instances = [0, 1, 2].map((ordinal) => ({
+    ...emptyInstance(ordinal),
     pod: podOf(ordinal, { isReady: false, snapshot: source }),
   }));
   const actionWith = (status: RaftClusterStatus) =>
-    decide(viewOf(forming(slots, { ...before, founding: undefined, restored: { from: url }, ...status }))).action;
+    decide(viewOf(forming(instances, { ...before, founding: undefined, restored: { from: url }, ...status }))).action;
   const saved = actionWith({});
   assert.ok(saved?.kind === 'Record');
   const sent = actionWith({ founding: saved.status.founding });

@@ -89,17 +89,19 @@ function recordInitialMembers(view: ClusterView): Outcome {
   const size = view.target.Voters;
   const { restorer } = view.observed;
   if (size === 0) return wait('spec.replicas is 0', [], { requeueAfterMs: null });
-  const founders = instancesOf(view, 'Voters').filter(({ ordinal }) => ordinal < size);
+  const initialMembers = instancesOf(view, 'Voters').filter(({ ordinal }) => ordinal < size);
   const blockers = [
     ...leftovers(view),
-    ...founders.filter((instance) => !isMarkedEmpty(instance)).map(notReady),
-    ...(founders.length < size ? [`${size - founders.length} of ${size} pods do not exist yet`] : []),
+    ...initialMembers.filter((instance) => !isMarkedEmpty(instance)).map(notReady),
+    ...(initialMembers.length < size ? [`${size - initialMembers.length} of ${size} pods do not exist yet`] : []),
   ];
   const wanted = snapshotSource(view.cluster, restorer?.kind === 'Serving' ? restorer.url : null);
   // Replace any pod that was created for another snapshot. This happens if the spec has changed, or if the archive was
   // restored a second time, possibly with a different result. Such a pod does not count as outdated, because the
   // template hash excludes the snapshot (so that removing `spec.bootstrap` later restarts no pods).
-  const other = founders.find(({ pod }) => pod !== null && pod.deletionDueMs === null && pod.snapshot !== wanted)?.pod;
+  const other = initialMembers.find(
+    ({ pod }) => pod !== null && pod.deletionDueMs === null && pod.snapshot !== wanted,
+  )?.pod;
   if (other != null && view.sets.Voters?.snapshot === wanted && view.sets.Voters.isObserved) {
     return action(
       { kind: 'DeletePod', pod: ref(other) },
@@ -116,19 +118,19 @@ function recordInitialMembers(view: ClusterView): Outcome {
     return wait('waiting for the StatefulSet to be updated with the snapshot to restore', [], {
       requeueAfterMs: SOON_MS,
     });
-  const noting = recordRestore(view, founders);
+  const noting = recordRestore(view, initialMembers);
   if (noting.kind !== 'Skip') return noting;
-  const founding = newBootstrapRecord(view, founders);
-  const message = `Bootstrapping cluster ${founding.cluster_id} with ${founders.map(({ name }) => name).join(', ')}`;
+  const founding = newBootstrapRecord(view, initialMembers);
+  const message = `Bootstrapping cluster ${founding.cluster_id} with ${initialMembers.map(({ name }) => name).join(', ')}`;
   return record({ founding }, 'Normal', 'Forming', message, view.cluster.metadata.name);
 }
 
 /** Pods and volumes that block bootstrap because they are terminating or belong to another cluster. */
 function leftovers({ observed }: ClusterView): readonly string[] {
-  return observed.slots.flatMap(({ pod, volume, report, name }) => {
+  return observed.instances.flatMap(({ pod, volume, report, name }) => {
     if (volume?.isTerminating === true) return [`volume ${volume.name} is being deleted`];
     if (pod !== null && pod.deletionDueMs !== null) return [`pod ${name} is being deleted`];
-    const clusterId = report?.kind === 'Answered' ? report.status.cluster_id : undefined;
+    const clusterId = report?.kind === 'Responded' ? report.status.cluster_id : undefined;
     return clusterId === undefined ? [] : [`${name} belongs to cluster ${clusterId}`];
   });
 }
@@ -216,8 +218,8 @@ function describeInitialMember(instance: Instance | null, name: string): string 
 }
 
 function bootstrap(record: ApiBootstrap, founders: readonly ApiInitialMember[], reason: string): Outcome {
-  const slots = founders.map(({ name }) => name);
-  return action({ kind: 'Bootstrap', record, slots }, slots.join(', '), reason);
+  const instances = founders.map(({ name }) => name);
+  return action({ kind: 'Bootstrap', record, instances }, instances.join(', '), reason);
 }
 
 /** The record depends only on the initial members, so every operator process computes the same one. */

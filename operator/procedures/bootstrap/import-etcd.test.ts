@@ -6,27 +6,29 @@ import { volumeView } from '../../observe/members/volume-view.ts';
 import {
   clusterOf,
   configurationOf,
-  ledSlots,
+  instanceOf,
+  ledInstances,
   memberOf,
   podOf,
   reportedStatusOf,
   settledOf,
-  slotOf,
   volumeOf,
   votersSet,
 } from '../../observe/testing/healthy.ts';
-import type { Observed, Slot } from '../../observe/types.ts';
+import type { Observed, ObservedInstance } from '../../observe/types.ts';
 import { viewOf } from '../../view/cluster-view.ts';
 
 const spec = { bootstrap: { etcd: {} }, storage: { reclaimPolicy: 'Delete' } } as const;
 const snapshot = 'etcd:3:.';
 const unmarked = { incarnation: null, clusterId: null, memberId: null, ownerUid: null };
 const etcdVolume = (ordinal: number) => volumeOf(ordinal, { ...unmarked, isLabelled: false, otherApplication: 'etcd' });
-const stopped = [0, 1, 2].map((ordinal) => slotOf(ordinal, { pod: null, report: null, volume: etcdVolume(ordinal) }));
+const stopped = [0, 1, 2].map((ordinal) =>
+  instanceOf(ordinal, { pod: null, report: null, volume: etcdVolume(ordinal) }),
+);
 
-function emptyReport(ordinal: number): Slot['report'] {
+function emptyReport(ordinal: number): ObservedInstance['report'] {
   const { cluster_id: _, member_id: __, ...status } = reportedStatusOf(ordinal, { state: 'Parked', reason: 'NoData' });
-  return { kind: 'Answered', status };
+  return { kind: 'Responded', status };
 }
 
 function beforeImport(change: Partial<Observed>) {
@@ -38,31 +40,33 @@ function beforeImport(change: Partial<Observed>) {
 
 test('pods start only when etcd is gone and a majority of its volumes exists', () => {
   const startedPods = (change: Partial<Observed>): number => {
-    const { desired } = beforeImport({ sets: { Voters: null, Readers: null }, slots: stopped, ...change });
+    const { desired } = beforeImport({ sets: { Voters: null, Readers: null }, instances: stopped, ...change });
     return desired.mayApply ? desired.setReplicas.Voters : 0;
   };
   assert.equal(startedPods({}), 3);
-  assert.equal(startedPods({ slots: stopped.slice(1) }), 3);
-  assert.equal(startedPods({ slots: stopped.slice(2) }), 0);
+  assert.equal(startedPods({ instances: stopped.slice(1) }), 3);
+  assert.equal(startedPods({ instances: stopped.slice(2) }), 0);
   assert.equal(startedPods({ importBlockers: ['Pod db-0 still exists'] }), 0);
   assert.equal(
-    startedPods({ slots: stopped.with(0, { ...stopped[0]!, volume: { ...etcdVolume(0), isTerminating: true } }) }),
+    startedPods({ instances: stopped.with(0, { ...stopped[0]!, volume: { ...etcdVolume(0), isTerminating: true } }) }),
     0,
   );
 });
 
 test('members that find no data are never bootstrapped, and their volumes are not marked', async () => {
-  const slot = (ordinal: number) =>
+  const instance = (ordinal: number) =>
     fc
       .constantFrom(
         etcdVolume(ordinal),
         volumeOf(ordinal, unmarked),
         volumeOf(ordinal, { clusterId: null, memberId: null }),
       )
-      .map((volume) => slotOf(ordinal, { pod: podOf(ordinal, { snapshot }), volume, report: emptyReport(ordinal) }));
+      .map((volume) =>
+        instanceOf(ordinal, { pod: podOf(ordinal, { snapshot }), volume, report: emptyReport(ordinal) }),
+      );
   await fc.assert(
-    fc.property(fc.tuple(slot(0), slot(1), slot(2)), (slots) => {
-      const { action, plan } = beforeImport({ slots });
+    fc.property(fc.tuple(instance(0), instance(1), instance(2)), (instances) => {
+      const { action, plan } = beforeImport({ instances });
       assert.equal(action, null);
       assert.match(plan.blockers[0]!, /db-0 found no etcd data/);
     }),
@@ -70,8 +74,11 @@ test('members that find no data are never bootstrapped, and their volumes are no
 });
 
 test('a corrected data directory replaces the pods', () => {
-  const slots = stopped.map((slot) => ({ ...slot, pod: podOf(slot.ordinal, { snapshot: 'etcd:3:wrong' }) }));
-  assert.equal(beforeImport({ slots }).action?.kind, 'DeletePod');
+  const instances = stopped.map((instance) => ({
+    ...instance,
+    pod: podOf(instance.ordinal, { snapshot: 'etcd:3:wrong' }),
+  }));
+  assert.equal(beforeImport({ instances }).action?.kind, 'DeletePod');
 });
 
 test('an imported claim without any labels does not become deletable', () => {
@@ -84,7 +91,7 @@ test('an imported claim without any labels does not become deletable', () => {
       kind: 'OnNetwork',
     },
   );
-  const { action } = decide(viewOf(settledOf(spec, {}, { slots: ledSlots([0, { volume }]) })));
+  const { action } = decide(viewOf(settledOf(spec, {}, { instances: ledInstances([0, { volume }]) })));
   assert.partialDeepStrictEqual(action, { kind: 'MarkVolume', isBorrowed: true });
 });
 
@@ -93,8 +100,12 @@ test('a member that missed the import is replaced only if its volume has no data
     ...configurationOf(3),
     members: [memberOf(0), memberOf(1), memberOf(2, { incarnation: '' })],
   };
-  const decideWith = (change: Partial<Slot>) =>
-    decide(viewOf(settledOf(spec, {}, { configuration, slots: ledSlots([2, { volume: etcdVolume(2), ...change }]) })));
+  const decideWith = (change: Partial<ObservedInstance>) =>
+    decide(
+      viewOf(
+        settledOf(spec, {}, { configuration, instances: ledInstances([2, { volume: etcdVolume(2), ...change }]) }),
+      ),
+    );
   const failing = decideWith({
     report: null,
     pod: podOf(2, { isReady: false, exitMessage: 'EACCES', lacksFileAccess: true }),
@@ -116,8 +127,11 @@ test('a replacement does not remove another member that missed the import', () =
 });
 
 test('retained volumes do not start under another peer Service', () => {
-  const slots = stopped.map((slot) => ({ ...slot, volume: volumeOf(slot.ordinal, { home: 'apps/db/old' }) }));
-  const { plan, desired } = beforeImport({ slots });
+  const instances = stopped.map((instance) => ({
+    ...instance,
+    volume: volumeOf(instance.ordinal, { home: 'apps/db/old' }),
+  }));
+  const { plan, desired } = beforeImport({ instances });
   assert.match(plan.blockers[0]!, /peerServiceName old/);
   assert.equal(desired.mayApply, false);
 });

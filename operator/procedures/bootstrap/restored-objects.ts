@@ -6,7 +6,7 @@
 import { annotations, podName, volumeName } from '../../api/names.ts';
 import { type ClusterView, type ConfiguredView, instanceNamed, setNames } from '../../view/cluster-view.ts';
 import { checkBackups } from '../restore/check-backups.ts';
-import { isRestoredWithoutClaims, judgeExistingBackups } from '../restore/existing-backups.ts';
+import { assessExistingBackups, isRestoredWithoutClaims } from '../restore/existing-backups.ts';
 import { action, type Rule, skip, wait } from '../rule.ts';
 
 /** The wait is limited, because a backup need not include every object. */
@@ -52,7 +52,7 @@ export const awaitRestoredData: Rule = (view) => {
   if (observed.origin.kind !== 'Restored' || status.restore?.step === 'Bootstrapping') return skip;
   const advice = `restore its volumes, or remove the annotation ${annotations.bootstrapped} to bootstrap a new cluster`;
   const check = isRestoredWithoutClaims(view) ? checkBackups(view) : skip;
-  if (check.kind === 'Action' || (check.kind === 'Wait' && judgeExistingBackups(view).kind === 'Stop')) return check;
+  if (check.kind === 'Action' || (check.kind === 'Wait' && assessExistingBackups(view).kind === 'Stop')) return check;
   const checking = check.kind === 'Wait' ? [check.reason, ...check.blockers] : [];
   // Only a running member can tell what a volume without annotations holds.
   const mayApply = check.kind === 'Wait' || instances.some(({ volume }) => volume !== null);

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { observedCluster } from '../../actions/testing/observed.ts';
 import { finalizer } from '../../api/types.ts';
 import { decide } from '../../decide/decide.ts';
-import { configurationOf, podOf, slotOf, volumeOf, votersSet } from '../../observe/testing/healthy.ts';
+import { configurationOf, instanceOf, podOf, volumeOf, votersSet } from '../../observe/testing/healthy.ts';
 import type { Observed } from '../../observe/types.ts';
 import { viewOf } from '../../view/cluster-view.ts';
 import { isLost } from '../../view/lost-members.ts';
@@ -24,12 +24,15 @@ test('in a terminating namespace the finalizer is removed and nothing is created
 
 test('in a terminating namespace the members are told not to wait for each other', () => {
   const going = observedCluster({ isNamespaceTerminating: true });
-  const slots = going.slots.map((slot) => ({ ...slot, pod: { ...podOf(slot.ordinal), deletionDueMs: 60_000 } }));
-  const { action, desired } = decide(viewOf({ ...going, slots }));
-  assert.deepEqual(action, { kind: 'LetStop', slots: ['db-0', 'db-1', 'db-2'] });
+  const instances = going.instances.map((instance) => ({
+    ...instance,
+    pod: { ...podOf(instance.ordinal), deletionDueMs: 60_000 },
+  }));
+  const { action, desired } = decide(viewOf({ ...going, instances }));
+  assert.deepEqual(action, { kind: 'LetStop', instances: ['db-0', 'db-1', 'db-2'] });
   assert.equal(desired.mayApply, false);
-  const silent = slots.map((slot) => ({ ...slot, report: null }));
-  assert.equal(decide(viewOf({ ...going, slots: silent })).action, null);
+  const silent = instances.map((instance) => ({ ...instance, report: null }));
+  assert.equal(decide(viewOf({ ...going, instances: silent })).action, null);
   assert.equal(decide(viewOf(going)).action, null);
 });
 
@@ -53,7 +56,10 @@ test('a deleted RaftCluster with deletion protection is still managed', () => {
 
 test('a lost member of a protected RaftCluster is still timed for replacement', () => {
   const lost = (observed: Observed): boolean => {
-    const view = viewOf({ ...observed, slots: observed.slots.map((slot) => ({ ...slot, pod: null, report: null })) });
+    const view = viewOf({
+      ...observed,
+      instances: observed.instances.map((instance) => ({ ...instance, pod: null, report: null })),
+    });
     return isLost(view, view.instances[0]!);
   };
   assert.equal(lost(heldBack({ configuration: configurationOf(3) })), true);
@@ -61,7 +67,7 @@ test('a lost member of a protected RaftCluster is still timed for replacement', 
 });
 
 test('orphaned pods keep their volumes, regardless of the reclaim policy', () => {
-  const { cluster, ...observed } = deleted({ slots: [slotOf(0)] });
+  const { cluster, ...observed } = deleted({ instances: [instanceOf(0)] });
   const storage = { ...cluster.spec.storage, reclaimPolicy: 'Delete' as const };
   const spec = { ...cluster.spec, storage };
   const actionWith = (change: Partial<Observed>) =>
@@ -87,8 +93,8 @@ test('remaining volumes are protected from Argo CD before the StatefulSet is del
     volumeOf(2, { hasArgoCdProtection: false, isReleased: true }),
   ];
   const observed = deleted({});
-  const slots = observed.slots.map((slot, ordinal) => ({ ...slot, volume: volumes[ordinal]! }));
-  const { action } = decide(viewOf({ ...observed, slots }));
+  const instances = observed.instances.map((instance, ordinal) => ({ ...instance, volume: volumes[ordinal]! }));
+  const { action } = decide(viewOf({ ...observed, instances }));
   assert.ok(action?.kind === 'RemoveFinalizer');
   assert.deepEqual(
     action.toProtect.map(({ name }) => name),
@@ -100,7 +106,7 @@ test('remaining volumes are protected from Argo CD before the StatefulSet is del
     viewOf({
       ...observed,
       cluster: { ...cluster, spec: { ...cluster.spec, storage } },
-      slots: slots.map((slot) => (slot.ordinal === 2 ? slot : { ...slot, volume: null })),
+      instances: instances.map((instance) => (instance.ordinal === 2 ? instance : { ...instance, volume: null })),
     }),
   );
   assert.ok(released.action?.kind === 'RemoveFinalizer' && released.action.toProtect.length === 1);

@@ -65,11 +65,15 @@ function isOrphaning({ cluster, sets }: ClusterView): boolean {
  * others to return until their preStop hooks time out.
  */
 function announceStop({ observed }: ClusterView): Outcome | null {
-  const slots = observed.slots
-    .filter(({ pod, report }) => pod !== null && pod.deletionDueMs !== null && report?.kind === 'Answered')
+  const instances = observed.instances
+    .filter(({ pod, report }) => pod !== null && pod.deletionDueMs !== null && report?.kind === 'Responded')
     .map(({ name }) => name);
-  if (slots.length === 0) return null;
-  return action({ kind: 'LetStop', slots }, slots.join(', '), 'the namespace is being deleted, including all members');
+  if (instances.length === 0) return null;
+  return action(
+    { kind: 'LetStop', instances },
+    instances.join(', '),
+    'the namespace is being deleted, including all members',
+  );
 }
 
 /**

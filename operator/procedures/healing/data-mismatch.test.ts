@@ -5,13 +5,13 @@ import type { RaftClusterStatus } from '../../api/types.ts';
 import { decide } from '../../decide/decide.ts';
 import {
   configurationOf,
-  ledSlots,
+  ledInstances,
   podOf,
   reportedStatusOf,
   settledOf,
   volumeOf,
 } from '../../observe/testing/healthy.ts';
-import type { Comparison, Observed, Slot } from '../../observe/types.ts';
+import type { Comparison, Observed, ObservedInstance } from '../../observe/types.ts';
 import { viewOf } from '../../view/cluster-view.ts';
 
 const differs = (members: readonly string[], isDecided = true): Comparison => ({ kind: 'Differs', members, isDecided });
@@ -48,19 +48,21 @@ test('a divergent leader transfers leadership, because other members would copy 
 });
 
 test('no healthy member restarts during a data mismatch', () => {
-  const outdated = ledSlots(
-    ...[0, 1, 2].map((n): [number, Partial<Slot>] => [n, { pod: podOf(n, { templateHash: 'old' }) }]),
+  const outdated = ledInstances(
+    ...[0, 1, 2].map((n): [number, Partial<ObservedInstance>] => [n, { pod: podOf(n, { templateHash: 'old' }) }]),
   );
-  const { action, plan } = decide(viewOf(observed(noted('db-1'), { comparison: differs(['db-1']), slots: outdated })));
+  const { action, plan } = decide(
+    viewOf(observed(noted('db-1'), { comparison: differs(['db-1']), instances: outdated })),
+  );
   assert.equal(action, null);
   assert.ok(plan.blockers.includes("the rollout is waiting until the data of db-1 matches the majority's"));
 });
 
 test('a lost member is not replaced if the consistent members would lack quorum', () => {
   const parked = reportedStatusOf(2, { state: 'Parked', reason: 'Damaged', leader: 0 });
-  const lost: Partial<Slot> = { report: { kind: 'Answered', status: parked } };
+  const lost: Partial<ObservedInstance> = { report: { kind: 'Responded', status: parked } };
   const { action, plan } = decide(
-    viewOf(observed(noted('db-1'), { comparison: differs(['db-1']), slots: ledSlots([2, lost]) })),
+    viewOf(observed(noted('db-1'), { comparison: differs(['db-1']), instances: ledInstances([2, lost]) })),
   );
   assert.equal(action, null);
   assert.match(plan.blockers.join(), /db-2 is not replaced: without db-2, only 1 of the remaining 2 voters/);
@@ -69,12 +71,12 @@ test('a lost member is not replaced if the consistent members would lack quorum'
 test('a divergent member is replaced after the user deletes its volume', () => {
   const empty = reportedStatusOf(1, { state: 'Parked', reason: 'NoData', incarnation: 'new', leader: 0 });
   const { cluster_id: _, member_id: __, ...status } = empty;
-  const emptied: Partial<Slot> = {
+  const emptied: Partial<ObservedInstance> = {
     volume: volumeOf(1, { incarnation: 'new', clusterId: null, memberId: null }),
-    report: { kind: 'Answered', status },
+    report: { kind: 'Responded', status },
   };
   const { action } = decide(
-    viewOf(observed(noted('db-1'), { comparison: differs(['db-1']), slots: ledSlots([1, emptied]) })),
+    viewOf(observed(noted('db-1'), { comparison: differs(['db-1']), instances: ledInstances([1, emptied]) })),
   );
   assert.ok(action?.kind === 'Record');
   assert.equal(action.status.replacing?.memberID, '2');
@@ -89,10 +91,13 @@ test('no member joins, leaves or restarts while no majority agrees', () => {
 });
 
 test('recovery uses a divergent survivor only if the user names it', () => {
-  const unavailable: Partial<Slot> = { pod: null, report: null, volume: null };
-  const left = ledSlots([1, unavailable], [2, unavailable]).map((slot): Slot => {
-    if (slot.report?.kind !== 'Answered') return slot;
-    return { ...slot, report: { kind: 'Answered', status: { ...slot.report.status, leader: 0, role: 'Follower' } } };
+  const unavailable: Partial<ObservedInstance> = { pod: null, report: null, volume: null };
+  const left = ledInstances([1, unavailable], [2, unavailable]).map((instance): ObservedInstance => {
+    if (instance.report?.kind !== 'Responded') return instance;
+    return {
+      ...instance,
+      report: { kind: 'Responded', status: { ...instance.report.status, leader: 0, role: 'Follower' } },
+    };
   });
   const offered = { nonce: 'n', survivors: ['db-0'], lost: ['db-1', 'db-2'], step: 'Offered' as const, since: 's' };
   const members = [0, 1, 2].map((n) => ({
@@ -105,7 +110,7 @@ test('recovery uses a divergent survivor only if the user names it', () => {
   const consenting = (survivor?: string): ReturnType<typeof decide> => {
     const view = observed(
       { ...noted('db-0'), hasFormed: true, quorumRecovery: offered, members },
-      { comparison: differs(['db-0']), slots: left, configuration: null, configurationError: 'no quorum' },
+      { comparison: differs(['db-0']), instances: left, configuration: null, configurationError: 'no quorum' },
     );
     const consent = { ...view.cluster.spec.quorumRecovery, acknowledge: 'n', ...(survivor && { survivor }) };
     return decide(

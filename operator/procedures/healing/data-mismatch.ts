@@ -22,11 +22,13 @@ export const handleDataMismatch: Rule<ConfiguredView> = (view) => {
     case 'Equal':
       return view.status.dataMismatch === undefined ? skip : over(view);
     case 'Differs':
-      return isNoted(view.status, comparison) ? keepFromSpreading(view, comparison) : noteIt(view, comparison);
+      return isRecorded(view.status, comparison)
+        ? keepFromSpreading(view, comparison)
+        : recordMismatch(view, comparison);
   }
 };
 
-function noteIt(view: ClusterView, { members, isDecided }: Differs): Outcome {
+function recordMismatch(view: ClusterView, { members, isDecided }: Differs): Outcome {
   const dataMismatch = { members: [...members], isDecided, since: isoTime(view.nowMs) };
   const message = isDecided
     ? `The data of ${members.join(', ')} differs from the majority's: writes are rejected until this is fixed`
@@ -67,7 +69,7 @@ function keepFromSpreading(view: ClusterView, { members, isDecided }: Differs): 
   );
 }
 
-function isNoted({ dataMismatch: noted }: RaftClusterStatus, { members, isDecided }: Differs): boolean {
+function isRecorded({ dataMismatch: noted }: RaftClusterStatus, { members, isDecided }: Differs): boolean {
   return (
     noted !== undefined &&
     noted.isDecided === isDecided &&

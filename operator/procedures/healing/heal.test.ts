@@ -8,18 +8,18 @@ import { stopRefusal } from '../../gate/stopping.ts';
 import { classifyUnschedulable } from '../../observe/pods/pod-causes.ts';
 import {
   configurationOf,
-  ledSlots,
+  instanceOf,
+  ledInstances,
   peerOf,
   podOf,
   reportedStatusOf,
   settledOf,
-  slotOf,
   startMs,
   volumeOf,
   votersSet,
 } from '../../observe/testing/healthy.ts';
 import { warnPending } from '../../observe/testing/warnings.ts';
-import type { Observed, Slot, VolumeView } from '../../observe/types.ts';
+import type { Observed, ObservedInstance, VolumeView } from '../../observe/types.ts';
 import { viewOf } from '../../view/cluster-view.ts';
 import { endangeredData } from '../../view/last-copy.ts';
 
@@ -27,9 +27,9 @@ const minutesAgo = (minutes: number): string => new Date(startMs - minutes * 60_
 
 const warnUntilNow = (reason: string, note: string, sinceMs = 0) => warnPending(reason, note, sinceMs, startMs);
 
-/** Three members, of which db-2 has been lost for this many minutes and has the given slot changes. */
+/** Three members, of which db-2 has been lost for this many minutes and has the given instance changes. */
 function losing(
-  instance: Partial<Slot>,
+  instance: Partial<ObservedInstance>,
   sinceMinutes: number,
   status: RaftClusterStatus = {},
   spec: RaftClusterSpecInput = {},
@@ -37,11 +37,11 @@ function losing(
   const members = [{ name: 'db-2', role: 'Follower' as const, ready: false, lostSince: minutesAgo(sinceMinutes) }];
   const silent = { ...peerOf(3), match: 2, state: 'Probe' as const, last_contact_ms: null };
   const leader = reportedStatusOf(0, { peers: [peerOf(2), silent], last_index: 9 });
-  const slots = ledSlots(
-    [0, { report: { kind: 'Answered', status: leader } }],
+  const instances = ledInstances(
+    [0, { report: { kind: 'Responded', status: leader } }],
     [2, { pod: podOf(2, { isReady: false, createdMs: 0 }), report: null, ...instance }],
   );
-  return settledOf(spec, { members, ...status }, { slots });
+  return settledOf(spec, { members, ...status }, { instances });
 }
 
 const replaced = (observed: Observed): string | null => {
@@ -54,7 +54,7 @@ const whyNot = (observed: Observed): string => {
   return plan.blockers.join('; ');
 };
 
-const crashing: Partial<Slot> = {
+const crashing: Partial<ObservedInstance> = {
   pod: podOf(2, { isReady: false, createdMs: 0, waitingReason: 'CrashLoopBackOff' }),
 };
 
@@ -65,7 +65,7 @@ test('a crashing member is replaced after the timeout if others with the same te
 });
 
 test('a member that is opening its data gets a longer timeout, unless it crashes', () => {
-  const opening: Partial<Slot> = {
+  const opening: Partial<ObservedInstance> = {
     pod: podOf(2, { isReady: false, createdMs: 0 }),
     report: { kind: 'Unreachable', error: 'it is still opening its data', isOpening: true },
   };
@@ -142,8 +142,8 @@ const {
   reason: 'NoData',
   incarnation: 'new',
 });
-const emptied: Partial<Slot> = {
-  report: { kind: 'Answered', status: withoutData },
+const emptied: Partial<ObservedInstance> = {
+  report: { kind: 'Responded', status: withoutData },
   volume: volumeOf(2, { incarnation: 'new', clusterId: null, memberId: null }),
 };
 const earlier = (name: string, count: number, marker: { isExempt?: true } = {}) =>
@@ -188,7 +188,7 @@ test('a local disk is exempt after its timer if its Node is deleted, but not if 
 });
 
 test('a damaged member is not exempt, because its volume still has data', () => {
-  const report = { kind: 'Answered', status: reportedStatusOf(2, { state: 'Parked', reason: 'Damaged' }) } as const;
+  const report = { kind: 'Responded', status: reportedStatusOf(2, { state: 'Parked', reason: 'Damaged' }) } as const;
   assert.match(whyNot(losing({ report }, 0, { replacements: earlier('db-1', 2) })), /maxReplacementsPerHour is 2/);
 });
 
@@ -211,7 +211,7 @@ test('replacements are limited per hour, and older ones do not count', () => {
 });
 
 test('a member is not replaced if a new volume would not help, and the plan says why', () => {
-  const instances: readonly (readonly [Partial<Slot>, RegExp])[] = [
+  const instances: readonly (readonly [Partial<ObservedInstance>, RegExp])[] = [
     [{ pod: null }, /because it has no pod \(if this persists, check the events of StatefulSet db\)/],
     [
       { pod: null, volume: volumeOf(2, { isLabelled: false, incarnation: null }) },
@@ -244,11 +244,11 @@ test('a member is not replaced if a new volume would not help, and the plan says
 
 test('a member is not replaced while no other member runs its new template', () => {
   const observed = losing(crashing, 60);
-  const slots = observed.slots.map((slot): Slot => {
-    const { pod, name } = slot;
-    return name === 'db-2' || pod === null ? slot : { ...slot, pod: { ...pod, templateHash: 'before' } };
+  const instances = observed.instances.map((instance): ObservedInstance => {
+    const { pod, name } = instance;
+    return name === 'db-2' || pod === null ? instance : { ...instance, pod: { ...pod, templateHash: 'before' } };
   });
-  assert.match(whyNot({ ...observed, slots }), /no other member is healthy with the same pod template/);
+  assert.match(whyNot({ ...observed, instances }), /no other member is healthy with the same pod template/);
 });
 
 test('a member with a lost volume is replaced, or only reported if healing is disabled', () => {
@@ -291,7 +291,7 @@ test('a local disk is abandoned once its node has been gone for the unavailabili
 
 test('a member that is parked as ForeignCluster keeps its volume, even if the cluster no longer lists it', () => {
   const status = reportedStatusOf(2, { state: 'Parked', reason: 'ForeignCluster', message: 'diverged', leader: 0 });
-  const listed = losing({ report: { kind: 'Answered', status } }, 600, {}, { storage: { scaleDownPolicy: 'Delete' } });
+  const listed = losing({ report: { kind: 'Responded', status } }, 600, {}, { storage: { scaleDownPolicy: 'Delete' } });
   assert.match(whyNot(listed), /db-2 is not replaced: .*diverged; .*delete its PersistentVolumeClaim and its pod/);
   const configuration = listed.configuration!;
   const members = configuration.members.filter(({ name }) => name !== 'db-2');
@@ -332,15 +332,15 @@ test('a member keeps its volume while the storage driver is down or lacks its Se
 
 /** Three running members, of which these have lost their data directory. */
 function withoutDirectory(ordinals: readonly number[], status: RaftClusterStatus = {}): Observed {
-  const slots = ledSlots().map((slot): Slot => {
-    if (!ordinals.includes(slot.ordinal) || slot.report?.kind !== 'Answered') return slot;
+  const instances = ledInstances().map((instance): ObservedInstance => {
+    if (!ordinals.includes(instance.ordinal) || instance.report?.kind !== 'Responded') return instance;
     return {
-      ...slot,
-      pod: podOf(slot.ordinal, { isReady: false }),
-      report: { kind: 'Answered', status: { ...slot.report.status, data_directory_deleted: true } },
+      ...instance,
+      pod: podOf(instance.ordinal, { isReady: false }),
+      report: { kind: 'Responded', status: { ...instance.report.status, data_directory_deleted: true } },
     };
   });
-  return settledOf({}, status, { slots });
+  return settledOf({}, status, { instances });
 }
 
 test('a member that runs without its data directory is replaced', () => {
@@ -362,13 +362,13 @@ test('a member without its data directory keeps running while the quorum depends
 
 test("a finalizer on a removed member's claim delays no other replacement", () => {
   const report = (ordinal: number, status: Parameters<typeof reportedStatusOf>[1]) =>
-    slotOf(ordinal, { report: { kind: 'Answered', status: reportedStatusOf(ordinal, status) } });
-  const slots = [
+    instanceOf(ordinal, { report: { kind: 'Responded', status: reportedStatusOf(ordinal, status) } });
+  const instances = [
     report(0, { last_index: 9, peers: [peerOf(2), peerOf(3)] }),
-    slotOf(1),
-    slotOf(2),
+    instanceOf(1),
+    instanceOf(2),
     report(3, { state: 'Parked', reason: 'Damaged' }),
-    slotOf(4, { pod: null, report: null, volume: volumeOf(4, { isTerminating: true }) }),
+    instanceOf(4, { pod: null, report: null, volume: volumeOf(4, { isTerminating: true }) }),
   ];
   const status = {
     target: { replicas: 5, readReplicas: 0, generation: 1 },
@@ -376,7 +376,7 @@ test("a finalizer on a removed member's claim delays no other replacement", () =
   };
   const sets = { Voters: { ...votersSet, replicas: 5 }, Readers: null };
   assert.equal(
-    replaced(settledOf({ replicas: 5 }, status, { slots, configuration: configurationOf(4), sets })),
+    replaced(settledOf({ replicas: 5 }, status, { instances, configuration: configurationOf(4), sets })),
     'db-3',
   );
 });

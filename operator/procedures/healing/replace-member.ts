@@ -20,7 +20,7 @@ export const continueReplacement: Rule<ConfiguredView> = (view) => {
   );
   if (member !== undefined) {
     const instance = instanceNamed(view, name);
-    if (instance?.isThere === true) return cancel(view, 'Recovered', `${name} recovered before it was replaced`);
+    if (instance?.isInService === true) return cancel(view, 'Recovered', `${name} recovered before it was replaced`);
     // An interrupted replacement must not block scaling and other replacements.
     if (instance?.isWanted === true && assess(view, instance, member).kind !== 'Replace')
       return cancel(view, 'ReplacementCanceled', `${name} is not replaced after all: it may recover with its volume`);

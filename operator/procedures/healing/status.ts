@@ -88,12 +88,12 @@ function keepsFailingToMount(warning: Instance['warning']): boolean {
 }
 
 function isBroken({ lostSince, reason = '' }: MemberStatus, nowMs: number): boolean {
-  if (hopeless.has(reason)) return true;
+  if (permanentReasons.has(reason)) return true;
   return lostSince !== undefined && nowMs - Date.parse(lostSince) >= BROKEN_AFTER_MS;
 }
 
 /** Reasons that do not resolve on their own. A member with one of them counts as broken immediately. */
-const hopeless: ReadonlySet<string> = new Set([
+const permanentReasons: ReadonlySet<string> = new Set([
   'Damaged',
   'NotAMember',
   'Removed',

@@ -4,7 +4,7 @@ import type { RaftClusterSpecInput } from '../../api/types.ts';
 import { decide } from '../../decide/decide.ts';
 import { classifyUnschedulable } from '../../observe/pods/pod-causes.ts';
 import {
-  ledSlots,
+  ledInstances,
   podOf,
   reportedStatusOf,
   settledOf,
@@ -12,7 +12,7 @@ import {
   volumeOf,
   votersSet,
 } from '../../observe/testing/healthy.ts';
-import type { PodView, SetView, Slot } from '../../observe/types.ts';
+import type { ObservedInstance, PodView, SetView } from '../../observe/types.ts';
 import { isoTime, viewOf } from '../../view/cluster-view.ts';
 import { computeRevision } from '../../view/rollout-state.ts';
 import { skip } from '../rule.ts';
@@ -27,7 +27,11 @@ const unscheduled: Partial<PodView> = {
 const actionFor = (pod: Partial<PodView>, volume = null as ReturnType<typeof volumeOf> | null) =>
   decide(
     viewOf(
-      settledOf({}, {}, { slots: ledSlots([2, { pod: podOf(2, { ...unscheduled, ...pod }), volume, report: null }]) }),
+      settledOf(
+        {},
+        {},
+        { instances: ledInstances([2, { pod: podOf(2, { ...unscheduled, ...pod }), volume, report: null }]) },
+      ),
     ),
   ).action;
 
@@ -46,16 +50,16 @@ test('a pod that is new, has its claim or is running is left alone', () => {
 test('the initial spread keeps no pod off the node of its disk', () => {
   const unschedulable = classifyUnschedulable("1 node(s) didn't match pod topology spread constraints");
   const decideWith = (nodes: readonly (string | null)[], spec: RaftClusterSpecInput = {}, ageMs = 60_000) => {
-    const slots = ledSlots().map((slot, ordinal): Slot => {
+    const instances = ledInstances().map((instance, ordinal): ObservedInstance => {
       const node = nodes[ordinal]!;
       const disk =
         node === null ? ({ kind: 'NotKnown' } as const) : ({ kind: 'InNode', node, isNodeGone: false } as const);
       const pod = podOf(ordinal, ordinal === 2 ? { ...unscheduled, unschedulable, createdMs: startMs - ageMs } : {});
-      return { ...slot, pod, report: null, volume: volumeOf(ordinal, { clusterId: null, memberId: null, disk }) };
+      return { ...instance, pod, report: null, volume: volumeOf(ordinal, { clusterId: null, memberId: null, disk }) };
     });
     const sets = { Voters: votersSet, Readers: null };
     const view = viewOf(
-      settledOf(spec, { hasFormed: false, clusterID: undefined }, { slots, sets, configuration: null }),
+      settledOf(spec, { hasFormed: false, clusterID: undefined }, { instances, sets, configuration: null }),
     );
     const { action, desired } = decide(view);
     return [desired.placesInitialVoters, action?.kind === 'DeletePod' && action.pod.name];
@@ -69,7 +73,7 @@ test('the initial spread keeps no pod off the node of its disk', () => {
 
 type Situation = {
   readonly pod?: Partial<PodView>;
-  readonly slot?: Partial<Slot>;
+  readonly instance?: Partial<ObservedInstance>;
   readonly set?: Partial<SetView>;
   readonly spec?: RaftClusterSpecInput;
   /** The hash of the spec's template, if it is not the proven one. */
@@ -86,9 +90,9 @@ const exitsAtStart: Partial<PodView> = {
 };
 
 /** Node.js cannot start in the pod of db-2, which is as old as the healing timer. */
-function viewWithBrokenAgent({ pod, slot, set, spec = {}, newHash = 'now', trial }: Situation) {
+function viewWithBrokenAgent({ pod, instance, set, spec = {}, newHash = 'now', trial }: Situation) {
   const observed = {
-    slots: ledSlots([2, { pod: podOf(2, { ...exitsAtStart, ...pod }), report: null, ...slot }]),
+    instances: ledInstances([2, { pod: podOf(2, { ...exitsAtStart, ...pod }), report: null, ...instance }]),
     sets: { Voters: { ...votersSet, proven: { hash: 'now', format: 1000 }, ...set }, Readers: null },
     templateHashes: { Voters: newHash, Readers: newHash },
   };
@@ -109,13 +113,13 @@ const { exitMessage: _, ...startedAgain } = podOf(2, exitsAtStart);
 const { runtimeFailedMs: __, ...otherExit } = podOf(2, exitsAtStart);
 const kept: Readonly<Record<string, Situation>> = {
   'it is younger than the timer': { pod: { createdMs: startMs - 299_000 } },
-  'its container runs again': { slot: { pod: startedAgain } },
-  'its member responds': { slot: { report: { kind: 'Answered', status: reportedStatusOf(2) } } },
-  'its member is opening its data': { slot: { report: { kind: 'Unreachable', error: '', isOpening: true } } },
-  'it exits for another reason': { slot: { pod: otherExit } },
+  'its container runs again': { instance: { pod: startedAgain } },
+  'its member responds': { instance: { report: { kind: 'Responded', status: reportedStatusOf(2) } } },
+  'its member is opening its data': { instance: { report: { kind: 'Unreachable', error: '', isOpening: true } } },
+  'it exits for another reason': { instance: { pod: otherExit } },
   'it is terminating': { pod: { deletionDueMs: startMs + 1000 } },
   'its node is not ready': { pod: { node: { ...podOf(2).node!, isReady: false } } },
-  'its claim would go with it': { slot: { volume: volumeOf(2, { isTerminating: true }) } },
+  'its claim would go with it': { instance: { volume: volumeOf(2, { isTerminating: true }) } },
   'healing is disabled': { spec: { healing: { mode: 'Disabled' } } },
   'it has another template': { pod: { templateHash: 'old' } },
   'its StatefulSet has another template': { newHash: 'next', set: { templateHash: 'next' } },
@@ -130,7 +134,7 @@ const kept: Readonly<Record<string, Situation>> = {
   'a repair is running': { newHash: 'next', trial: { repairing: ['db-1'] } },
   'its files may be being restored': {
     pod: { foreignInitContainer: 'restore-wait' },
-    slot: { volume: volumeOf(2, { ownerUid: 'former' }) },
+    instance: { volume: volumeOf(2, { ownerUid: 'former' }) },
   },
 };
 

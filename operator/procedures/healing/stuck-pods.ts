@@ -47,7 +47,7 @@ function freePod(view: ClusterView, instance: Instance): Outcome {
     return action({ kind: 'DeletePod', pod: ref(pod) }, pod.name, 'the initial spread keeps it away from its volume');
   if (hasStaleRuntimeError(view, instance) && mayRecreateUnchanged(view, instance))
     return action({ kind: 'DeletePod', pod: ref(pod) }, pod.name, 'Node.js cannot start in it, and may in a new pod');
-  if (fetchesInVain(view, instance))
+  if (fetchesObsoleteSnapshot(view, instance))
     return action({ kind: 'DeletePod', pod: ref(pod) }, pod.name, 'it cannot fetch a snapshot that it no longer needs');
   if (pod.node === null || pod.node.isReady) return skip;
   if (pod.deletionDueMs === null) {
@@ -61,7 +61,7 @@ function freePod(view: ClusterView, instance: Instance): Outcome {
 }
 
 /** After the bootstrap, the snapshot's source is gone. An initial member's pod that has lost its file can never start. */
-function fetchesInVain(view: ClusterView, instance: Instance): boolean {
+function fetchesObsoleteSnapshot(view: ClusterView, instance: Instance): boolean {
   const { pod, set } = instance;
   if (pod?.fetchError === undefined || pod.deletionDueMs !== null || instance.reported !== null) return false;
   const live = view.sets[set];

@@ -3,21 +3,21 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { RaftClusterStatus } from '../../api/types.ts';
 import { decide } from '../../decide/decide.ts';
-import { clusterId, settledOf, slotOf, volumeOf, votersSet } from '../../observe/testing/healthy.ts';
+import { clusterId, instanceOf, settledOf, volumeOf, votersSet } from '../../observe/testing/healthy.ts';
 import type { Observed, VolumeView } from '../../observe/types.ts';
 import { viewOf } from '../../view/cluster-view.ts';
 import { hibernate } from './hibernate.ts';
 
 const unknown = { configuration: null, configurationError: 'nobody answers' };
 const asleep = (ordinal: number, change: Partial<VolumeView> = {}) =>
-  slotOf(ordinal, { pod: null, report: null, volume: volumeOf(ordinal, change) });
+  instanceOf(ordinal, { pod: null, report: null, volume: volumeOf(ordinal, change) });
 
 test('members also resume for volumes that the user restores during the resume', () => {
   const status = { hibernation: { replicas: 1, readReplicas: 0 } };
-  const slots = [slotOf(0, { report: null }), asleep(1), asleep(2)];
+  const instances = [instanceOf(0, { report: null }), asleep(1), asleep(2)];
   const sizeAfter = (replicas: number): number => {
     const sets = { Voters: { ...votersSet, replicas }, Readers: null };
-    const { action } = decide(viewOf(settledOf({}, status, { ...unknown, slots, sets })));
+    const { action } = decide(viewOf(settledOf({}, status, { ...unknown, instances, sets })));
     return action?.kind === 'ScaleSet' ? action.replicas : replicas;
   };
   assert.deepEqual([sizeAfter(1), sizeAfter(3)], [3, 3]);
@@ -25,10 +25,10 @@ test('members also resume for volumes that the user restores during the resume',
 
 test('an initial member resumes even if its volume was never marked with the cluster ID', () => {
   const unmarked = { clusterId: null, memberId: null };
-  const slots = [asleep(0), asleep(1, unmarked), asleep(2, { ...unmarked, incarnation: null })];
+  const instances = [asleep(0), asleep(1, unmarked), asleep(2, { ...unmarked, incarnation: null })];
   const status = { hasFormed: false, clusterID: undefined };
   const sets = { Voters: null, Readers: null };
-  const { action } = decide(viewOf(settledOf({}, status, { ...unknown, slots, sets })));
+  const { action } = decide(viewOf(settledOf({}, status, { ...unknown, instances, sets })));
   assert.deepEqual(action?.kind === 'Record' && action.status.hibernation, { replicas: 3, readReplicas: 0 });
 });
 
@@ -45,9 +45,9 @@ test('a bootstrapped cluster has resumed only once it has a quorum', () => {
 test('a hibernated cluster reports no blocker, and is not polled', () => {
   const status = { hibernation: { replicas: 3, readReplicas: 0 } };
   const sets = { Voters: { ...votersSet, replicas: 0 }, Readers: null };
-  const slots = [asleep(0), asleep(1), asleep(2)];
+  const instances = [asleep(0), asleep(1), asleep(2)];
   const { action, plan, requeueAfterMs } = decide(
-    viewOf(settledOf({ replicas: 0 }, status, { ...unknown, slots, sets })),
+    viewOf(settledOf({ replicas: 0 }, status, { ...unknown, instances, sets })),
   );
   assert.deepEqual([action, plan.blockers, requeueAfterMs], [null, [], null]);
 });

@@ -10,7 +10,7 @@ import { action, note, type Outcome, type Rule, record, SOON_MS, skip, wait } fr
 
 export const hibernate: Rule = (view) => {
   if (!hasMembers(view)) return skip;
-  return view.spec.replicas === 0 ? stopAllPods(view) : wake(view);
+  return view.spec.replicas === 0 ? stopAllPods(view) : resume(view);
 };
 
 function stopAllPods(view: ClusterView): Outcome {
@@ -42,7 +42,7 @@ export function sizesToResume({ sets }: ClusterView): NonNullable<ClusterView['s
   return { replicas: start + replicas, readReplicas: sets.Readers?.replicas ?? 0 };
 }
 
-function wake(view: ClusterView): Outcome {
+function resume(view: ClusterView): Outcome {
   const { status, sets, cluster, configuration } = view;
   const { hibernation } = status;
   if (hibernation === undefined) return skip;

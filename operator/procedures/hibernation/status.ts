@@ -6,15 +6,15 @@ import type { Facts } from '../facts.ts';
 import { type Finding, no } from '../finding.ts';
 
 /** Whether all pods are stopped because the spec asks for it: a cluster that hibernates overnight is not stuck. */
-export function isAsleep({ observed, cluster, previous }: Facts): boolean {
+export function isHibernated({ observed, cluster, previous }: Facts): boolean {
   if (cluster.spec.replicas > 0 || previous.hibernation === undefined || isLeaving(cluster)) return false;
-  return observed.slots.every(({ pod }) => pod === null);
+  return observed.instances.every(({ pod }) => pod === null);
 }
 
 export function stopping({ cluster, observed, view, decision }: Facts): Finding | null {
   if (cluster.spec.replicas > 0) return null;
   if (endangeredData(view) !== null) return no('Stopping', wholeSentence(decision.plan.reason));
-  const pods = observed.slots.filter(({ pod }) => pod !== null).map(({ name }) => name);
+  const pods = observed.instances.filter(({ pod }) => pod !== null).map(({ name }) => name);
   if (pods.length === 0) return null;
   return no('Stopping', `spec.replicas is 0: ${listed(pods)} ${verb(pods, 'is', 'are')} stopping.`);
 }

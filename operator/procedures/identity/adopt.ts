@@ -24,7 +24,7 @@ export const adopt: Rule = (view) => {
     clusterID,
     hasFormed: true,
     ...(status.founding === undefined && founding !== undefined ? { founding } : {}),
-    ...(status.hibernation === undefined ? sleeping(view) : {}),
+    ...(status.hibernation === undefined ? hibernationOfVolumes(view) : {}),
   };
   const message = hasBootstrapped
     ? `Bootstrapped cluster ${clusterID} with ${status.founding?.founders.map(({ name }) => name).join(', ')}`
@@ -36,7 +36,7 @@ export const adopt: Rule = (view) => {
  * If volumes have data but no pods run, records the cluster as hibernated. The members on those volumes then start
  * before the cluster scales to the requested size.
  */
-function sleeping(view: ClusterView): Pick<RaftClusterStatus, 'hibernation'> {
+function hibernationOfVolumes(view: ClusterView): Pick<RaftClusterStatus, 'hibernation'> {
   if ((view.sets.Voters?.replicas ?? 0) > 0) return {};
   const replicas = endOfData(view, 'Voters');
   return replicas === 0 ? {} : { hibernation: { replicas, readReplicas: endOfData(view, 'Readers') } };

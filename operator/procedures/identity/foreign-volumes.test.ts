@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { annotations, argoCdProtection, labels } from '../../api/names.ts';
 import { decide } from '../../decide/decide.ts';
 import { volumeView } from '../../observe/members/volume-view.ts';
-import { clusterId, clusterOf, ledSlots, settledOf } from '../../observe/testing/healthy.ts';
+import { clusterId, clusterOf, ledInstances, settledOf } from '../../observe/testing/healthy.ts';
 import type { Observed, VolumeView } from '../../observe/types.ts';
 import { viewOf } from '../../view/cluster-view.ts';
 
@@ -19,7 +19,7 @@ function claim(metadata: object): VolumeView {
 }
 
 const runningOn = (volume: VolumeView): Observed =>
-  settledOf({ storage: { reclaimPolicy: 'Delete' } }, {}, { slots: ledSlots([0, { volume }]) });
+  settledOf({ storage: { reclaimPolicy: 'Delete' } }, {}, { instances: ledInstances([0, { volume }]) });
 
 test("an etcd's claim that an earlier operator took over stays in use, and is deleted only if it is labeled", () => {
   const marks = {
@@ -33,11 +33,11 @@ test("an etcd's claim that an earlier operator took over stays in use, and is de
   };
   const takenOver = (more: object) =>
     runningOn(claim({ labels: { [labels.name]: 'etcd', ...more }, annotations: marks }));
-  const onDeletion = ({ cluster, slots, ...observed }: Observed) => {
+  const onDeletion = ({ cluster, instances, ...observed }: Observed) => {
     const metadata = { ...cluster.metadata, deletionTimestamp: '2026-01-02T00:00:00Z' };
     const sets = { Voters: null, Readers: null };
-    return decide(viewOf({ ...observed, cluster: { ...cluster, metadata }, sets, slots: slots.slice(0, 1) })).action
-      ?.kind;
+    return decide(viewOf({ ...observed, cluster: { ...cluster, metadata }, sets, instances: instances.slice(0, 1) }))
+      .action?.kind;
   };
   assert.equal(decide(viewOf(takenOver({}))).plan.action, 'Steady');
   assert.equal(onDeletion(takenOver({})), 'RemoveFinalizer');

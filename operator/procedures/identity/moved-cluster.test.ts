@@ -3,14 +3,14 @@ import { test } from 'node:test';
 import { decide } from '../../decide/decide.ts';
 import {
   configurationOf,
-  ledSlots,
+  instanceOf,
+  ledInstances,
   memberOf,
   reportedStatusOf,
   settledOf,
-  slotOf,
   volumeOf,
 } from '../../observe/testing/healthy.ts';
-import type { Observed, Slot, VolumeView } from '../../observe/types.ts';
+import type { Observed, ObservedInstance, VolumeView } from '../../observe/types.ts';
 import { statusOf } from '../../status/status-of.ts';
 import { viewOf } from '../../view/cluster-view.ts';
 
@@ -19,10 +19,10 @@ const silent = { configuration: null, configurationError: 'no member has a leade
 
 /** A RaftCluster that finds only this number of volumes. */
 function finding(count: number, volume: Partial<VolumeView>): Observed {
-  const slots = Array.from({ length: count }, (_, ordinal) =>
-    slotOf(ordinal, { pod: null, report: null, volume: volumeOf(ordinal, { ownerUid: 'former', ...volume }) }),
+  const instances = Array.from({ length: count }, (_, ordinal) =>
+    instanceOf(ordinal, { pod: null, report: null, volume: volumeOf(ordinal, { ownerUid: 'former', ...volume }) }),
   );
-  return settledOf({}, unformed, { slots, ...silent });
+  return settledOf({}, unformed, { instances, ...silent });
 }
 
 test('volumes from another namespace or name are rejected with advice before pods start on them', () => {
@@ -47,14 +47,14 @@ test('the origin of volumes marked by an earlier release comes from their member
     peer_address: memberOf(member.id - 1).peer_address.replace('.apps.', '.shop.'),
   }));
   const listing = (listed: typeof members) =>
-    ledSlots(
+    ledInstances(
       ...[0, 1, 2].map((ordinal) => {
         const status = reportedStatusOf(ordinal, { members: listed, leader: 0, role: 'Follower' });
-        return [ordinal, { report: { kind: 'Answered', status } }] as [number, Partial<Slot>];
+        return [ordinal, { report: { kind: 'Responded', status } }] as [number, Partial<ObservedInstance>];
       }),
     );
-  const reasonOf = (slots: ReturnType<typeof ledSlots>) =>
-    decide(viewOf(settledOf({}, {}, { slots, ...silent }))).plan.reason;
+  const reasonOf = (instances: ReturnType<typeof ledInstances>) =>
+    decide(viewOf(settledOf({}, {}, { instances, ...silent }))).plan.reason;
   assert.equal(reasonOf(listing(members)), 'the members cannot reach each other under this name and namespace');
   assert.match(reasonOf(listing(configurationOf(3).members)), /^a linearizable read failed/);
 });

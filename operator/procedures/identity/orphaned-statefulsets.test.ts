@@ -5,10 +5,10 @@ import { decide } from '../../decide/decide.ts';
 import {
   clusterOf,
   image,
+  instanceOf,
   observedOf,
   podOf,
   settledOf,
-  slotOf,
   startMs,
   volumeOf,
   votersSet,
@@ -24,7 +24,7 @@ function beside(former: Partial<PodView>): Observed {
   return observedOf({
     cluster: { ...cluster, metadata: { ...cluster.metadata, finalizers: [finalizer] } },
     configuration: null,
-    slots: [slotOf(0, { pod: null, report: null }), slotOf(1, { pod, report: null })],
+    instances: [instanceOf(0, { pod: null, report: null }), instanceOf(1, { pod, report: null })],
   });
 }
 
@@ -66,7 +66,7 @@ test('a RaftCluster does not readopt a StatefulSet that it is orphaning', () => 
 });
 
 test('restored pods of an older operator are adopted with the owner that their volumes name', () => {
-  const slots = [slotOf(0, { volume: volumeOf(0, { ownerUid: 'former' }) })];
-  const { action } = decide(viewOf(observedOf({ cluster: { ...clusterOf(), status: {} }, slots })));
+  const instances = [instanceOf(0, { volume: volumeOf(0, { ownerUid: 'former' }) })];
+  const { action } = decide(viewOf(observedOf({ cluster: { ...clusterOf(), status: {} }, instances })));
   assert.deepEqual(action?.kind === 'Record' && action.status, { adoptedUID: 'former' });
 });

@@ -34,7 +34,7 @@ function podsOfFormer(view: ClusterView, set: SetName): Outcome {
   return wait(reason, [], { mayApply: false, requeueAfterMs: SOON_MS });
 }
 
-/** Like `takeOver`, for pods that were restored before their StatefulSet. */
+/** Like `adoptSet`, for pods that were restored before their StatefulSet. */
 function adoptPods(view: ClusterView, set: SetName): Outcome {
   const { name, uid } = view.cluster.metadata;
   const orphan = instancesOf(view, set).find(({ pod }) => pod?.setUid === null);
@@ -49,7 +49,7 @@ function formerSet(view: ClusterView, set: SetName, live: SetView): Outcome {
   const object = `StatefulSet ${setName(name, set)}`;
   if (live.isTerminating) return wait(`${object} is being deleted`, [], { mayApply: false });
   if (live.ownerUid === uid) return skip;
-  if (live.ownerUid === null) return takeOver(view, object, live);
+  if (live.ownerUid === null) return adoptSet(view, object, live);
   const blocker =
     `${object} is owned by another object: delete it if it is not garbage collected soon; if it belongs to ` +
     'another application, give the RaftCluster another name instead';
@@ -60,7 +60,7 @@ function formerSet(view: ClusterView, set: SetName, live: SetView): Outcome {
  * Records the UID of the StatefulSet's previous owner before adopting it. The pod template contains a key derived from
  * that UID, so a different UID would restart the pods.
  */
-function takeOver({ cluster, status }: ClusterView, object: string, { madeForUid }: SetView): Outcome {
+function adoptSet({ cluster, status }: ClusterView, object: string, { madeForUid }: SetView): Outcome {
   const { name, uid, deletionTimestamp } = cluster.metadata;
   if (deletionTimestamp !== undefined) {
     const next =

@@ -3,7 +3,15 @@ import { test } from 'node:test';
 import type { RaftClusterSpecInput } from '../../api/types.ts';
 import { finalizer } from '../../api/types.ts';
 import { decide } from '../../decide/decide.ts';
-import { clusterOf, image, ledSlots, observedOf, settledOf, slotOf, volumeOf } from '../../observe/testing/healthy.ts';
+import {
+  clusterOf,
+  image,
+  instanceOf,
+  ledInstances,
+  observedOf,
+  settledOf,
+  volumeOf,
+} from '../../observe/testing/healthy.ts';
 import type { VolumeView } from '../../observe/types.ts';
 import { viewOf } from '../../view/cluster-view.ts';
 import { digest } from '../../view/digest.ts';
@@ -16,7 +24,7 @@ function made(spec: RaftClusterSpecInput, volume: Partial<VolumeView>) {
       observedOf({
         cluster: { ...cluster, metadata: { ...cluster.metadata, finalizers: [finalizer] }, status: { image, target } },
         configuration: null,
-        slots: [slotOf(0, { pod: null, report: null, volume: volumeOf(0, volume) })],
+        instances: [instanceOf(0, { pod: null, report: null, volume: volumeOf(0, volume) })],
       }),
     ),
   );
@@ -54,12 +62,12 @@ test('reapplying the manifest of a restored cluster adopts its volumes', () => {
 test('volumes are marked with the restore source, even after it is removed from the spec', () => {
   const restoredFrom = digest({ url: 'http://backup/' });
   const marked = (spec: RaftClusterSpecInput, others: string | null): string | null => {
-    const slots = ledSlots(
+    const instances = ledInstances(
       [0, { volume: volumeOf(0, { restoredFrom: others }) }],
       [1, { volume: volumeOf(1, { restoredFrom: others }) }],
       [2, { volume: volumeOf(2, { memberId: null }) }],
     );
-    const { action } = decide(viewOf(settledOf(spec, {}, { slots })));
+    const { action } = decide(viewOf(settledOf(spec, {}, { instances })));
     assert.equal(action?.kind, 'MarkVolume');
     return action.restoredFrom;
   };

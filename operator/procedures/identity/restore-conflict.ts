@@ -41,8 +41,8 @@ export function conflictingVolumes({
       ? [volume]
       : [],
   );
-  const begunAlike = kept.filter(({ restoredFrom }) => restoredFrom === origin).map(({ clusterId }) => clusterId);
-  return kept.filter(({ clusterId }) => !begunAlike.includes(clusterId)).map(({ name }) => name);
+  const restoredAlike = kept.filter(({ restoredFrom }) => restoredFrom === origin).map(({ clusterId }) => clusterId);
+  return kept.filter(({ clusterId }) => !restoredAlike.includes(clusterId)).map(({ name }) => name);
 }
 
 /**

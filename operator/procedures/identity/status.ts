@@ -1,7 +1,7 @@
 /** ClusterIDConsistent: whether all members and volumes hold the data of this cluster. */
 
 import { capitalized, listed, verb } from '../../api/sentence.ts';
-import type { Slot } from '../../observe/types.ts';
+import type { ObservedInstance } from '../../observe/types.ts';
 import { type Finder, no, unknown, yes } from '../finding.ts';
 import { foreignVolumeProblems } from './foreign-volumes.ts';
 import { movedClusterAdvice, movedClusterReason, originalLocation } from './moved-cluster.ts';
@@ -20,9 +20,9 @@ export const clusterIdConsistent: Finder = ({ view, observed, previous }) => {
   if (foreignVolume !== undefined) return no('ForeignData', `${capitalized(foreignVolume)}.`);
   const home = originalLocation(view);
   if (home !== null) return no('MembersMoved', `${capitalized(movedClusterReason)}: ${movedClusterAdvice(home)}.`);
-  const held = observed.slots.flatMap((slot) => {
-    const id = clusterIdIn(slot);
-    return id === null ? [] : [{ name: slot.name, id }];
+  const held = observed.instances.flatMap((instance) => {
+    const id = clusterIdIn(instance);
+    return id === null ? [] : [{ name: instance.name, id }];
   });
   const { clusterID, quorumRecovery } = previous;
   if (clusterID === undefined) {
@@ -47,7 +47,7 @@ export const clusterIdConsistent: Finder = ({ view, observed, previous }) => {
   );
 };
 
-function clusterIdIn({ report, volume }: Slot): string | null {
-  if (report?.kind === 'Answered' && report.status.cluster_id !== undefined) return report.status.cluster_id;
+function clusterIdIn({ report, volume }: ObservedInstance): string | null {
+  if (report?.kind === 'Responded' && report.status.cluster_id !== undefined) return report.status.cluster_id;
   return volume === null || volume.isReleased ? null : volume.clusterId;
 }

@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
   configurationOf,
+  instanceOf,
   memberOf,
   peerOf,
   reportedStatusOf,
   settledOf,
-  slotOf,
 } from '../../observe/testing/healthy.ts';
 import { isConfigured, viewOf } from '../../view/cluster-view.ts';
 import { finishJoins } from './finish-joins.ts';
@@ -14,14 +14,14 @@ import { finishJoins } from './finish-joins.ts';
 test('a learner is promoted only if a quorum of the larger configuration would be healthy', () => {
   const outcomeWithout = (...down: readonly number[]) => {
     const leader = reportedStatusOf(0, { peers: [2, 3, 4].map(peerOf), last_index: 9 });
-    const slots = [
-      slotOf(0, { report: { kind: 'Answered', status: leader } }),
-      ...[1, 2, 3].map((ordinal) => slotOf(ordinal, down.includes(ordinal) ? { report: null } : {})),
+    const instances = [
+      instanceOf(0, { report: { kind: 'Responded', status: leader } }),
+      ...[1, 2, 3].map((ordinal) => instanceOf(ordinal, down.includes(ordinal) ? { report: null } : {})),
     ];
     const voters = configurationOf(3);
     const configuration = { ...voters, members: [...voters.members, memberOf(3, { role: 'Learner' })] };
     const target = { replicas: 5, readReplicas: 0, generation: 1 };
-    const view = viewOf(settledOf({ replicas: 5 }, { target }, { slots, configuration }));
+    const view = viewOf(settledOf({ replicas: 5 }, { target }, { instances, configuration }));
     assert.ok(isConfigured(view));
     return JSON.stringify(finishJoins(view));
   };

@@ -5,15 +5,15 @@ import { decide } from '../../decide/decide.ts';
 import { classifyUnschedulable } from '../../observe/pods/pod-causes.ts';
 import {
   configurationOf,
+  instanceOf,
   peerOf,
   podOf,
   reportedStatusOf,
   settledOf,
-  slotOf,
   startMs,
   votersSet,
 } from '../../observe/testing/healthy.ts';
-import type { PodView, Slot } from '../../observe/types.ts';
+import type { ObservedInstance, PodView } from '../../observe/types.ts';
 import { isoTime, viewOf } from '../../view/cluster-view.ts';
 
 const NO_CAPACITY = '0/4 nodes are available: 4 Insufficient cpu';
@@ -21,15 +21,15 @@ const NO_CAPACITY = '0/4 nodes are available: 4 Insufficient cpu';
 /** A scale-down from five to three, in which the remaining member db-1 is unavailable. */
 function shrinking(pod: Partial<PodView>, voters = 5, downMinutes = 10) {
   const leader = reportedStatusOf(0, { peers: [2, 3, 4, 5].map(peerOf), last_index: 9 });
-  const changes: Readonly<Record<number, Partial<Slot>>> = {
-    0: { report: { kind: 'Answered', status: leader } },
+  const changes: Readonly<Record<number, Partial<ObservedInstance>>> = {
+    0: { report: { kind: 'Responded', status: leader } },
     1: { pod: podOf(1, { isReady: false, phase: 'Pending', node: null, createdMs: 0, ...pod }), report: null },
   };
-  const slots = [0, 1, 2, 3, 4].map((ordinal) => slotOf(ordinal, changes[ordinal]));
+  const instances = [0, 1, 2, 3, 4].map((ordinal) => instanceOf(ordinal, changes[ordinal]));
   const sets = { Voters: { ...votersSet, replicas: voters }, Readers: null };
   const lostSince = new Date(startMs - downMinutes * 60_000).toISOString();
   const members = [{ name: 'db-1', role: 'Follower' as const, ready: false, lostSince }];
-  return decide(viewOf(settledOf({}, { members }, { slots, sets, configuration: configurationOf(voters) })));
+  return decide(viewOf(settledOf({}, { members }, { instances, sets, configuration: configurationOf(voters) })));
 }
 
 test('a healthy member is removed early if a remaining member is unschedulable', () => {
@@ -57,17 +57,17 @@ test('the next removal waits until the previous pod has freed its capacity', () 
 /** The next action of a scale-down from four to three. @param drainedMs the age of `status.leaving`; null for none */
 function nextAction(pod: Partial<PodView>, drainedMs: number | null) {
   const leader = reportedStatusOf(0, { peers: [2, 3, 4].map(peerOf), last_index: 9 });
-  const slots = [
-    slotOf(0, { report: { kind: 'Answered', status: leader } }),
-    slotOf(1),
-    slotOf(2),
-    slotOf(3, { pod: podOf(3, pod) }),
+  const instances = [
+    instanceOf(0, { report: { kind: 'Responded', status: leader } }),
+    instanceOf(1),
+    instanceOf(2),
+    instanceOf(3, { pod: podOf(3, pod) }),
   ];
   const configuration = configurationOf(4);
   const { name, incarnation } = configuration.members[3]!;
   const status = drainedMs === null ? {} : { leaving: { name, incarnation, since: isoTime(startMs - drainedMs) } };
   const sets = { Voters: { ...votersSet, replicas: 4 }, Readers: null };
-  return decide(viewOf(settledOf({}, status, { slots, sets, configuration, nowMs: startMs }))).action?.kind;
+  return decide(viewOf(settledOf({}, status, { instances, sets, configuration, nowMs: startMs }))).action?.kind;
 }
 
 const unreadyFor = (durationMs: number) => ({ isReady: false, readyChangedMs: startMs - durationMs });
@@ -94,13 +94,13 @@ test('the drain of an interrupted scale-down starts again', () => {
 });
 
 test('a scale-down waits if the leader is lost right after it has confirmed the membership', () => {
-  const slots = [0, 1, 2, 3].map((ordinal) =>
-    slotOf(ordinal, {
-      report: { kind: 'Answered', status: reportedStatusOf(ordinal, { role: 'Follower', leader: 0 }) },
+  const instances = [0, 1, 2, 3].map((ordinal) =>
+    instanceOf(ordinal, {
+      report: { kind: 'Responded', status: reportedStatusOf(ordinal, { role: 'Follower', leader: 0 }) },
     }),
   );
   const sets = { Voters: { ...votersSet, replicas: 4 }, Readers: null };
-  const { action, plan } = decide(viewOf(settledOf({}, {}, { slots, sets, configuration: configurationOf(4) })));
+  const { action, plan } = decide(viewOf(settledOf({}, {}, { instances, sets, configuration: configurationOf(4) })));
   assert.equal(action, null);
   assert.match(plan.blockers.join(), /db-3 is not removed yet/);
 });

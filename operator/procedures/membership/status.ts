@@ -20,7 +20,7 @@ export function scaling({ observed, cluster, voters }: Facts): Finding | null {
   if (learners > readReplicas) {
     return no('ScalingIn', `Scaling down from ${learners} to ${readReplicas} learners.`);
   }
-  const surplus = observed.slots
+  const surplus = observed.instances
     .filter(({ set, ordinal, pod }) => pod !== null && ordinal >= (set === 'Voters' ? replicas : readReplicas))
     .map(({ name }) => name);
   return surplus.length === 0 ? null : no('ScalingIn', `${listed(surplus)} ${verb(surplus, 'is', 'are')} stopping.`);

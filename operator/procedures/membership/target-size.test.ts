@@ -2,16 +2,16 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { decide } from '../../decide/decide.ts';
-import { configurationOf, ledSlots, settledOf, slotOf, volumeOf } from '../../observe/testing/healthy.ts';
+import { configurationOf, instanceOf, ledInstances, settledOf, volumeOf } from '../../observe/testing/healthy.ts';
 import type { Decision } from '../../plan/decision.ts';
 import { viewOf } from '../../view/cluster-view.ts';
 
 /** A scale-up from three to five members. */
 function growthBeside(ordinal: number): Decision {
   const volume = volumeOf(ordinal, { ownerUid: 'earlier-uid' });
-  const slots = [...ledSlots(), slotOf(ordinal, { pod: null, report: null, volume })];
+  const instances = [...ledInstances(), instanceOf(ordinal, { pod: null, report: null, volume })];
   const target = { replicas: 3, readReplicas: 0, generation: 1 };
-  return decide(viewOf(settledOf({ replicas: 5 }, { target }, { slots, configuration: configurationOf(3) })));
+  return decide(viewOf(settledOf({ replicas: 5 }, { target }, { instances, configuration: configurationOf(3) })));
 }
 
 test('a volume that blocks a scale-up is reported, and one beyond the new size is ignored', () => {

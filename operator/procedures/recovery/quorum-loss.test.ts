@@ -9,33 +9,43 @@ import { classifyUnschedulable } from '../../observe/pods/pod-causes.ts';
 import {
   clusterId,
   configurationOf,
+  instanceOf,
   podOf,
   reportedStatusOf,
   settledOf,
-  slotOf,
   startMs,
   volumeOf,
   votersSet,
 } from '../../observe/testing/healthy.ts';
-import type { Disk, Slot, TlsFailure } from '../../observe/types.ts';
+import type { Disk, ObservedInstance, TlsFailure } from '../../observe/types.ts';
 import type { Decision } from '../../plan/decision.ts';
 import { statusOf } from '../../status/status-of.ts';
 import { viewOf } from '../../view/cluster-view.ts';
 
 /** The decision when db-1 and db-2 of three members have been unavailable for this many minutes. */
-function afterMinutes(minutes: number, change: Partial<Slot>, disk: Disk = { kind: 'OnNetwork' }): Decision {
+function afterMinutes(
+  minutes: number,
+  change: Partial<ObservedInstance>,
+  disk: Disk = { kind: 'OnNetwork' },
+): Decision {
   const lostSince = new Date(startMs - minutes * 60_000).toISOString();
   const status = reportedStatusOf(0, { role: 'Follower', members: [...configurationOf(3).members], config_index: 9 });
   const { leader: _, ...leaderless } = status;
-  const unavailable = (ordinal: number): Slot =>
-    slotOf(ordinal, {
+  const unavailable = (ordinal: number): ObservedInstance =>
+    instanceOf(ordinal, {
       pod: podOf(ordinal, { isReady: false, createdMs: 0 }),
       volume: volumeOf(ordinal, { disk }),
       ...change,
     });
   const members = ['db-1', 'db-2'].map((name) => ({ name, role: 'Follower' as const, ready: false, lostSince }));
-  const slots = [slotOf(0, { report: { kind: 'Answered', status: leaderless } }), unavailable(1), unavailable(2)];
-  return decide(viewOf(settledOf({}, { members }, { slots, configuration: null, configurationError: 'no leader' })));
+  const instances = [
+    instanceOf(0, { report: { kind: 'Responded', status: leaderless } }),
+    unavailable(1),
+    unavailable(2),
+  ];
+  return decide(
+    viewOf(settledOf({}, { members }, { instances, configuration: null, configurationError: 'no leader' })),
+  );
 }
 
 const isOffered = ({ action }: Decision): boolean =>
@@ -47,7 +57,7 @@ test('members that are unresponsive beyond the threshold are declared lost', () 
 });
 
 test('a pod that responds with other data does not count as the voter of its name', () => {
-  const report = { kind: 'Answered', status: reportedStatusOf(1, { incarnation: 'other', leader: 0 }) } as const;
+  const report = { kind: 'Responded', status: reportedStatusOf(1, { incarnation: 'other', leader: 0 }) } as const;
   const { action } = afterMinutes(1, { report, volume: null });
   assert.deepEqual(action?.kind === 'Record' && action.status.quorumRecovery?.lost, ['db-1', 'db-2']);
 });
@@ -70,16 +80,16 @@ test('the plan suspects a mesh if a TLS connection is closed, but not if a certi
 
 test('an offer is withdrawn when a silent voter is ready, even if it has just been acknowledged', () => {
   const offer = { step: 'Offered' as const, nonce: 'n', survivors: ['db-0'], lost: ['db-1', 'db-2'], since: '' };
-  const slots = [slotOf(0), slotOf(1, { report: null }), slotOf(2, { report: null })];
+  const instances = [instanceOf(0), instanceOf(1, { report: null }), instanceOf(2, { report: null })];
   const observed = settledOf(
     { quorumRecovery: { acknowledge: 'n' } },
     { quorumRecovery: offer },
-    { slots, configuration: null },
+    { instances, configuration: null },
   );
   assert.partialDeepStrictEqual(decide(viewOf(observed)).action, { event: { reason: 'OfferWithdrawn' } });
 });
 
-function unscheduled(message: string | null): Partial<Slot> {
+function unscheduled(message: string | null): Partial<ObservedInstance> {
   const unschedulable = message === null ? null : classifyUnschedulable(message);
   return { pod: podOf(1, { isReady: false, createdMs: 0, phase: 'Pending', node: null, unschedulable }), report: null };
 }
@@ -115,7 +125,11 @@ test('if the cause or the location of the disks is unknown, the plan explains th
 test('if failing pods broke the quorum, the plan and conditions explain why they fail', () => {
   const pod = podOf(0, { isReady: false, phase: 'Pending', waitingReason: 'ImagePullBackOff' });
   const members = [{ name: 'db-0', role: 'Leader' as const, ready: false, incarnation: 'i0' }];
-  const change = { slots: [slotOf(0, { pod, report: null })], configuration: null, configurationError: 'no answer' };
+  const change = {
+    instances: [instanceOf(0, { pod, report: null })],
+    configuration: null,
+    configurationError: 'no answer',
+  };
   const view = viewOf(
     settledOf({ replicas: 1 }, { members, target: { replicas: 1, readReplicas: 0, generation: 1 } }, change),
   );
@@ -131,7 +145,7 @@ test('if failing pods broke the quorum, the plan and conditions explain why they
 });
 
 test('members that are opening their data get the same extended timeout as for replacement, and are named', () => {
-  const opening: Partial<Slot> = {
+  const opening: Partial<ObservedInstance> = {
     report: { kind: 'Unreachable', error: 'it is still opening its data', isOpening: true },
   };
   const decision = afterMinutes(59, opening);
@@ -155,11 +169,11 @@ test('during joint consensus, quorum is lost if either voter set loses its major
   } as const;
   const isOfferedWithout = (lost: readonly number[]): boolean => {
     const lostSince = new Date(startMs - 10 * 60_000).toISOString();
-    const slots = [0, 1, 2, 3].map((ordinal) =>
+    const instances = [0, 1, 2, 3].map((ordinal) =>
       lost.includes(ordinal)
-        ? slotOf(ordinal, { pod: podOf(ordinal, { isReady: false, createdMs: 0 }), report: null })
-        : slotOf(ordinal, {
-            report: { kind: 'Answered', status: { ...reportedStatusOf(ordinal, change), leader: 0 } },
+        ? instanceOf(ordinal, { pod: podOf(ordinal, { isReady: false, createdMs: 0 }), report: null })
+        : instanceOf(ordinal, {
+            report: { kind: 'Responded', status: { ...reportedStatusOf(ordinal, change), leader: 0 } },
           }),
     );
     const written = lost.map((ordinal) => ({
@@ -169,7 +183,7 @@ test('during joint consensus, quorum is lost if either voter set loses its major
       lostSince,
     }));
     const sets = { Voters: { ...votersSet, replicas: 4 }, Readers: null };
-    const seen = { sets, slots, configuration: null, configurationError: 'no leader' };
+    const seen = { sets, instances, configuration: null, configurationError: 'no leader' };
     return isOffered(decide(viewOf(settledOf({}, { members: written }, seen))));
   };
   assert.equal(isOfferedWithout([2, 3]), false, 'each half keeps two of three');
@@ -185,25 +199,25 @@ test('losing the volume of the last voter is detected, even if the initial membe
     members: [{ name: 'db-0', role: 'Leader', ready: true, incarnation: 'i0' }],
   };
   const { cluster_id: _, member_id: __, ...empty } = reportedStatusOf(0, { state: 'Parked', reason: 'NoData' });
-  const last = slotOf(0, {
+  const last = instanceOf(0, {
     volume: volumeOf(0, { incarnation: 'new', clusterId: null, memberId: null }),
-    report: { kind: 'Answered', status: { ...empty, incarnation: 'new' } },
+    report: { kind: 'Responded', status: { ...empty, incarnation: 'new' } },
   });
-  const planWith = (removed: (ordinal: number) => Slot, replicas: number): Decision['plan'] => {
+  const planWith = (removed: (ordinal: number) => ObservedInstance, replicas: number): Decision['plan'] => {
     const sets = { Voters: { ...votersSet, replicas }, Readers: null };
-    const slots = [last, removed(1), removed(2)];
-    const view = viewOf(settledOf({ replicas: 1 }, status, { sets, slots, configuration: null }));
+    const instances = [last, removed(1), removed(2)];
+    const view = viewOf(settledOf({ replicas: 1 }, status, { sets, instances, configuration: null }));
     const decision = decide(view);
     status = statusOf(view, decision, view.status);
     return decision.plan;
   };
 
-  const stopped = (ordinal: number): Slot => slotOf(ordinal, { pod: null, report: null });
+  const stopped = (ordinal: number): ObservedInstance => instanceOf(ordinal, { pod: null, report: null });
   assert.equal(planWith(stopped, 1).reason, 'members with data must run');
   assert.equal(planWith(stopped, 1).reason, 'members with data must run', 'the first attempt may have failed');
-  const started = (ordinal: number): Slot =>
-    slotOf(ordinal, {
-      report: { kind: 'Answered', status: reportedStatusOf(ordinal, { state: 'Parked', reason: 'Removed' }) },
+  const started = (ordinal: number): ObservedInstance =>
+    instanceOf(ordinal, {
+      report: { kind: 'Responded', status: reportedStatusOf(ordinal, { state: 'Parked', reason: 'Removed' }) },
     });
   const { reason, blockers } = planWith(started, 3);
   assert.equal(reason, 'quorum is lost');
@@ -211,21 +225,21 @@ test('losing the volume of the last voter is detected, even if the initial membe
 });
 
 test('if no member has data and the voters are unknown, quorum loss is reported with advice', () => {
-  const reasonWith = (reason: ParkedReason, ...others: readonly Slot[]): string => {
+  const reasonWith = (reason: ParkedReason, ...others: readonly ObservedInstance[]): string => {
     const { cluster_id: _, member_id: __, role: ___, leader: ____, ...checkClusterId } = reportedStatusOf(0);
     const status = { ...checkClusterId, state: 'Parked', reason } as const;
     const pod = podOf(0, { isReady: false });
     const volume = volumeOf(0, { clusterId: null, memberId: null });
-    const slots = [slotOf(0, { pod, volume, report: { kind: 'Answered', status } }), ...others];
-    const seen = { slots, configuration: null, configurationError: 'nobody answers' };
+    const instances = [instanceOf(0, { pod, volume, report: { kind: 'Responded', status } }), ...others];
+    const seen = { instances, configuration: null, configurationError: 'nobody answers' };
     const { plan } = decide(viewOf(settledOf({ replicas: 1 }, { members: [], founding: undefined }, seen)));
     return [plan.reason, ...plan.blockers].join('; ');
   };
   assert.match(reasonWith('NoData'), /^quorum is lost; .*restore a backup/);
   assert.match(reasonWith('Damaged'), /^quorum is lost; .*restore a backup/);
   assert.match(reasonWith('NewerFormat'), /^a linearizable read failed/);
-  const withoutPod = (clusterId: string | null, incarnation: string | null): Slot =>
-    slotOf(1, { pod: null, report: null, volume: volumeOf(1, { clusterId, memberId: null, incarnation }) });
+  const withoutPod = (clusterId: string | null, incarnation: string | null): ObservedInstance =>
+    instanceOf(1, { pod: null, report: null, volume: volumeOf(1, { clusterId, memberId: null, incarnation }) });
   assert.match(reasonWith('NoData', withoutPod(null, 'i1')), /^quorum is lost/);
   assert.match(reasonWith('NoData', withoutPod(null, null)), /^a linearizable read failed/);
 });

@@ -4,11 +4,11 @@ import { locationDigest } from '../../api/backup.ts';
 import type { RaftClusterSpecInput } from '../../api/types.ts';
 import { childObjects } from '../../decide/child-objects.ts';
 import { decide } from '../../decide/decide.ts';
-import { clusterOf, reportedStatusOf, settledOf, slotOf, volumeOf } from '../../observe/testing/healthy.ts';
+import { clusterOf, instanceOf, reportedStatusOf, settledOf, volumeOf } from '../../observe/testing/healthy.ts';
 import type { Observed } from '../../observe/types.ts';
 import { statusOf } from '../../status/status-of.ts';
 import { viewOf } from '../../view/cluster-view.ts';
-import { judgeExistingBackups } from './existing-backups.ts';
+import { assessExistingBackups } from './existing-backups.ts';
 
 const [OLDER, NEWEST] = ['000000000000000a', '000000000000000b'];
 const destination = { s3: { bucket: 'backups' } };
@@ -22,7 +22,7 @@ function newCluster(spec: RaftClusterSpecInput, existingBackups?: typeof found, 
     settledOf({ backup: { destination }, ...spec }, status, {
       origin: { kind: 'Unmarked' },
       sets: { Voters: null, Readers: null },
-      slots: [],
+      instances: [],
       configuration: null,
       backupCheck: { kind: 'Pending', problem: null },
       ...change,
@@ -30,7 +30,7 @@ function newCluster(spec: RaftClusterSpecInput, existingBackups?: typeof found, 
   );
 }
 
-const verdictOf = (...given: Parameters<typeof newCluster>) => judgeExistingBackups(newCluster(...given)).kind;
+const verdictOf = (...given: Parameters<typeof newCluster>) => assessExistingBackups(newCluster(...given)).kind;
 const restoring = (archive: object) => ({ bootstrap: { restore: { archive: { destination, ...archive } } } });
 
 test('nothing starts before the check has passed, and its cause is shown', () => {
@@ -91,18 +91,21 @@ test('Ignore, standbys and imports from etcd skip the check', () => {
 
 test('existing volumes skip the check, until their members report that they are empty', () => {
   const volume = volumeOf(0, { clusterId: null, incarnation: null });
-  const withSlot = (change: object) => verdictOf({}, found, { slots: [slotOf(0, { volume, ...change })] });
-  assert.equal(withSlot({ pod: null, report: null }), 'Bootstrap');
-  assert.equal(withSlot({ pod: null, report: null, volume: { ...volume, isTerminating: true } }), 'Stop');
+  const withInstance = (change: object) => verdictOf({}, found, { instances: [instanceOf(0, { volume, ...change })] });
+  assert.equal(withInstance({ pod: null, report: null }), 'Bootstrap');
+  assert.equal(withInstance({ pod: null, report: null, volume: { ...volume, isTerminating: true } }), 'Stop');
   const { cluster_id: _, ...status } = reportedStatusOf(0, { state: 'Parked', reason: 'NoData' });
-  assert.equal(withSlot({ report: { kind: 'Answered', status } }), 'Stop');
+  assert.equal(withInstance({ report: { kind: 'Responded', status } }), 'Stop');
 });
 
 test('a volume that no initial member would mount does not skip the check', () => {
   const volume = volumeOf(3, { clusterId: null, incarnation: null });
-  const leftover = slotOf(3, { volume, pod: null, report: null });
-  assert.equal(verdictOf({}, found, { slots: [leftover] }), 'Stop');
-  assert.equal(verdictOf({ readReplicas: 1 }, found, { slots: [{ ...leftover, set: 'Readers', ordinal: 0 }] }), 'Stop');
+  const leftover = instanceOf(3, { volume, pod: null, report: null });
+  assert.equal(verdictOf({}, found, { instances: [leftover] }), 'Stop');
+  assert.equal(
+    verdictOf({ readReplicas: 1 }, found, { instances: [{ ...leftover, set: 'Readers', ordinal: 0 }] }),
+    'Stop',
+  );
 });
 
 test('Restore does not leave the choice of the cluster to a bootstrap that names neither a cluster nor a target', () => {
@@ -137,8 +140,10 @@ test('a RaftCluster that Velero restored without claims is checked after five mi
     status: { restore: { step: 'Bootstrapping' } },
   });
 
-  const slots = [slotOf(3, { pod: null, report: null, volume: volumeOf(3, { clusterId: null, incarnation: null }) })];
-  assert.equal(decideAt(300_000, restore, found, { slots }).action, null);
+  const instances = [
+    instanceOf(3, { pod: null, report: null, volume: volumeOf(3, { clusterId: null, incarnation: null }) }),
+  ];
+  assert.equal(decideAt(300_000, restore, found, { instances }).action, null);
   for (const { plan, desired } of [
     decideAt(300_000, restore, { ...found, clusters: [] }),
     decideAt(300_000, { backup: { destination, ifBackupsExist: 'Ignore' } }),

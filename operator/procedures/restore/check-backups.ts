@@ -1,14 +1,14 @@
-/** Looks for the RaftCluster's own backups before its bootstrap, and acts on the verdict of view/existing-backups.ts. */
+/** Looks for the RaftCluster's own backups before its bootstrap, and acts on the verdict of existing-backups.ts. */
 import { isDeepStrictEqual } from 'node:util';
 import type { BackupCheckView } from '../../observe/types.ts';
 import type { ClusterView } from '../../view/cluster-view.ts';
 import { LOST_REPORT_ADVICE } from '../../view/lost-report.ts';
 import { type Outcome, type Rule, record, skip, wait } from '../rule.ts';
-import { judgeExistingBackups } from './existing-backups.ts';
+import { assessExistingBackups } from './existing-backups.ts';
 import { enterStep } from './steps.ts';
 
 export const checkBackups: Rule = (view) => {
-  const verdict = judgeExistingBackups(view);
+  const verdict = assessExistingBackups(view);
   switch (verdict.kind) {
     case 'Bootstrap':
       return skip;

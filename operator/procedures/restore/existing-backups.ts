@@ -18,7 +18,7 @@ export type BackupsVerdict =
   /** `advice` names the backups and the ways forward. */
   | { readonly kind: 'Stop'; readonly advice: string };
 
-export function judgeExistingBackups(view: ClusterView): BackupsVerdict {
+export function assessExistingBackups(view: ClusterView): BackupsVerdict {
   const { cluster, spec, status, observed } = view;
   const { backup, bootstrap } = spec;
   const isExempt =

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { RaftClusterSpecInput, RaftClusterStatus } from '../../api/types.ts';
 import type { FetchedSnapshot } from '../../observe/pods/fetched-snapshot.ts';
-import { clusterOf, observedOf, podOf, slotOf } from '../../observe/testing/healthy.ts';
+import { clusterOf, instanceOf, observedOf, podOf } from '../../observe/testing/healthy.ts';
 import { viewOf } from '../../view/cluster-view.ts';
 import { recordRestore } from './record-restore.ts';
 
@@ -15,9 +15,9 @@ const fetched: FetchedSnapshot = {
 };
 
 function noted(restore: Restore | null, reported: FetchedSnapshot | null, status: RaftClusterStatus = {}) {
-  const slots = [slotOf(0, { pod: podOf(0, { fetched: reported }) })];
+  const instances = [instanceOf(0, { pod: podOf(0, { fetched: reported }) })];
   const spec = { replicas: 1, ...(restore === null ? {} : { bootstrap: { restore } }) };
-  const view = viewOf(observedOf({ cluster: clusterOf(spec, { ...status, hasFormed: undefined }), slots }));
+  const view = viewOf(observedOf({ cluster: clusterOf(spec, { ...status, hasFormed: undefined }), instances }));
   const outcome = recordRestore(view, view.instances);
   return outcome.kind === 'Action' && outcome.action.kind === 'Record' ? outcome.action : null;
 }

@@ -34,7 +34,9 @@ export function findRestoreRefusal(
       : 'the import from etcd is in progress: wait until it has finished';
   if (!skipsLastBackup && observed.comparison.kind === 'Differs')
     return "the members' data differs, so no last backup can be verified: pass --skip-last-backup";
-  return findNewMemberObstacle(view) ?? view.instances.map((one) => findSlotObstacle(view, one)).find(Boolean) ?? null;
+  return (
+    findNewMemberObstacle(view) ?? view.instances.map((one) => findInstanceObstacle(view, one)).find(Boolean) ?? null
+  );
 }
 
 function isStandbyCluster({ spec, status, instances }: ClusterView): boolean {
@@ -51,7 +53,10 @@ function findNewMemberObstacle({ status, observed }: ClusterView): string | null
   return observed.volumeObstacle ?? null;
 }
 
-function findSlotObstacle({ cluster, spec }: ClusterView, { name, pod, volume, isWanted }: Instance): string | null {
+function findInstanceObstacle(
+  { cluster, spec }: ClusterView,
+  { name, pod, volume, isWanted }: Instance,
+): string | null {
   if (pod?.node?.exists && !pod.node.isReady && !pod.node.isOutOfService) {
     return (
       `node ${pod.node.name} is not ready, so the operator could not confirm that ${name} has stopped: if the node is ` +

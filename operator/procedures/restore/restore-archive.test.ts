@@ -4,16 +4,16 @@ import { test } from 'node:test';
 import { childObjects } from '../../decide/child-objects.ts';
 import { decide } from '../../decide/decide.ts';
 import {
-  ledSlots,
+  instanceOf,
+  ledInstances,
   observedOf,
   podOf,
   reportedStatusOf,
   settledOf,
-  slotOf,
   volumeOf,
   votersSet,
 } from '../../observe/testing/healthy.ts';
-import type { Observed, RestorerView, Slot } from '../../observe/types.ts';
+import type { Observed, ObservedInstance, RestorerView } from '../../observe/types.ts';
 import { nothingLive } from '../../resources/testing/specs.ts';
 import { statusOf } from '../../status/status-of.ts';
 import { viewOf } from '../../view/cluster-view.ts';
@@ -30,7 +30,7 @@ function beginning(restorer: RestorerView | null, change: Partial<Observed> = {}
       restored: { from: 'backups', clusterID: 'aa', revision: 4711, backup: 'b' },
     },
   );
-  const nobody = { slots: [], configuration: null, configurationError: 'nobody is there' };
+  const nobody = { instances: [], configuration: null, configurationError: 'nobody is there' };
   return observedOf({ cluster, sets: { Voters: null, Readers: null }, ...nobody, restorer, ...change });
 }
 
@@ -77,22 +77,22 @@ test('a long restore does not count as a failure', () => {
 
 test('an initial member that fetched the snapshot from another restorer pod starts over', () => {
   const { url } = serving;
-  const initialMemberWith = (ordinal: number, snapshot: string): Slot => {
+  const initialMemberWith = (ordinal: number, snapshot: string): ObservedInstance => {
     const { member_id: _, cluster_id: __, role: ___, leader: ____, ...checkClusterId } = reportedStatusOf(ordinal);
-    return slotOf(ordinal, {
+    return instanceOf(ordinal, {
       pod: podOf(ordinal, {
         isReady: false,
         snapshot,
         fetched: { cluster_id: 'aa', revision: 4711, backup: 'b' },
       }),
       volume: volumeOf(ordinal, { clusterId: null, memberId: null }),
-      report: { kind: 'Answered', status: { ...checkClusterId, state: 'Parked', reason: 'NoData' } },
+      report: { kind: 'Responded', status: { ...checkClusterId, state: 'Parked', reason: 'NoData' } },
     });
   };
   const decideWith = (urls: readonly string[]) => {
-    const slots = urls.map((url, ordinal) => initialMemberWith(ordinal, url));
+    const instances = urls.map((url, ordinal) => initialMemberWith(ordinal, url));
     return decide(
-      viewOf(beginning(serving, { slots, sets: { Voters: { ...votersSet, snapshot: url }, Readers: null } })),
+      viewOf(beginning(serving, { instances, sets: { Voters: { ...votersSet, snapshot: url }, Readers: null } })),
     ).action;
   };
   const mixed = decideWith([url, 'http://10.0.0.7:2380/before', url]);
@@ -105,7 +105,7 @@ test('after the bootstrap, a pod that has lost its snapshot is recreated without
   const pod = podOf(1, { isReady: false, phase: 'Pending', snapshot: serving.url, fetchError: 'it is gone' });
   const actionWith = (snapshot: string | null) => {
     const sets = { Voters: { ...votersSet, snapshot }, Readers: null };
-    return decide(viewOf(settledOf({}, {}, { slots: ledSlots([1, { pod, report: null }]), sets }))).action;
+    return decide(viewOf(settledOf({}, {}, { instances: ledInstances([1, { pod, report: null }]), sets }))).action;
   };
   assert.partialDeepStrictEqual(actionWith(null), { kind: 'DeletePod', pod: { name: 'db-1' } });
   assert.notEqual(actionWith(serving.url)?.kind, 'DeletePod');

@@ -10,7 +10,7 @@ import { checkSafety } from '../../gate/gate.ts';
 import {
   clusterId,
   configurationOf,
-  ledSlots,
+  ledInstances,
   podOf,
   reportedStatusOf,
   startMs,
@@ -30,20 +30,22 @@ function recorded(scene: Scene) {
 }
 
 const withLeader = (change: Partial<ApiStatus>) =>
-  ledSlots([0, { report: { kind: 'Answered', status: reportedStatusOf(0, change) } }]);
+  ledInstances([0, { report: { kind: 'Responded', status: reportedStatusOf(0, change) } }]);
 const fenced = (revision: number) =>
   withLeader({
     revision,
     following: '0000000000000001',
     replication: { state: 'Fenced', complete: true, epoch: 1, attempt: startMs },
   });
-const withVolume = (change: object) => ({ observed: { slots: ledSlots([1, { volume: volumeOf(1, change) }]) } });
+const withVolume = (change: object) => ({
+  observed: { instances: ledInstances([1, { volume: volumeOf(1, change) }]) },
+});
 
 const refused: Readonly<Record<string, readonly [Scene, RegExp]>> = {
   'a paused cluster': [{ spec: { paused: true } }, /paused/],
   'a hibernating cluster': [{ spec: { replicas: 0 } }, /hibernating/],
   'a cluster without backups': [{ spec: { backup: undefined } }, /set spec.backup/],
-  'a standby': [{ observed: { slots: withLeader({ following: 'ff' }) } }, /standby/],
+  'a standby': [{ observed: { instances: withLeader({ following: 'ff' }) } }, /standby/],
   'a standby that does not respond': [{ spec: { bootstrap: { follow: { endpoints: ['http://a'] } } } }, /standby/],
   'a request for another cluster': [{ request: { replaces: 'ff' } }, /cluster ID has changed/],
   'older members': [{ status: { currentVersion: '0.12.0' } }, /upgrade them to 0.13.0/],
@@ -58,7 +60,7 @@ const refused: Readonly<Record<string, readonly [Scene, RegExp]>> = {
     /--skip-last-backup/,
   ],
   'a member that may run on an unready node': [
-    { observed: { slots: ledSlots([1, { pod: podOf(1, { node: { ...podOf(1).node!, isReady: false } }) }]) } },
+    { observed: { instances: ledInstances([1, { pod: podOf(1, { node: { ...podOf(1).node!, isReady: false } }) }]) } },
     /node node-1 is not ready/,
   ],
 };
@@ -80,7 +82,7 @@ test('a former standby, and a cluster with the fence of an earlier restore, can 
     recorded({ spec: { bootstrap: { follow: { endpoints: ['http://a'] } } }, status: { follow } })?.step,
     'Verifying',
   );
-  assert.equal(recorded({ observed: { slots: fenced(9) } })?.step, 'Verifying');
+  assert.equal(recorded({ observed: { instances: fenced(9) } })?.step, 'Verifying');
 });
 
 test('a request acts once, and not on a copy of the RaftCluster', () => {
@@ -101,8 +103,8 @@ test('a request that an older CRD cannot record does not keep the operator from 
   const blocked = [
     { key, kind: 'Record', task: 'record', cause: 'Failed', problem, advice: null, attempts: 1 },
   ] as const;
-  const slots = ledSlots([1, { volume: volumeOf(1, { incarnation: null }) }]);
-  assert.equal(decide(requestedView({ observed: { blocked, slots } })).action?.kind, 'MarkVolume');
+  const instances = ledInstances([1, { volume: volumeOf(1, { incarnation: null }) }]);
+  assert.equal(decide(requestedView({ observed: { blocked, instances } })).action?.kind, 'MarkVolume');
 });
 
 test('writes continue while an earlier backup runs, because the last backup would wait for it', () => {
@@ -121,7 +123,7 @@ test('a RaftCluster that a tool such as Velero has recreated does not wait for v
         origin: { kind: 'Restored', missingSecrets: [] },
         nowMs: startMs + 600_000,
         sets: { Voters: null, Readers: null },
-        slots: [],
+        instances: [],
         configuration: null,
       },
     }),
@@ -147,8 +149,8 @@ test('the members stop only if the last backup has the fenced revision', () => {
   const conditions = [
     { type: 'Complete', status: 'True' as const, reason: 'Proved', message: '', lastTransitionTime: '' },
   ];
-  const stepWith = (revision: number, slots = fenced(9)) =>
-    recorded({ step: 'BackingUp', observed: { slots, lastBackup: { conditions, clusterID: clusterId, revision } } })
+  const stepWith = (revision: number, instances = fenced(9)) =>
+    recorded({ step: 'BackingUp', observed: { instances, lastBackup: { conditions, clusterID: clusterId, revision } } })
       ?.step;
   assert.deepEqual(
     [stepWith(9), stepWith(8), stepWith(9, fenced(10)), stepWith(9, withLeader({ revision: 9 }))],
@@ -167,21 +169,21 @@ test('a last backup that does not finish stops the writes only until the deadlin
   const after = (ms: number) =>
     recorded({
       step: 'BackingUp',
-      observed: { slots: fenced(9), nowMs: startMs + ms, lastBackup: { conditions: [running] } },
+      observed: { instances: fenced(9), nowMs: startMs + ms, lastBackup: { conditions: [running] } },
     });
   assert.equal(after(599_000), undefined);
   assert.match(after(600_000)!.message!, /progressDeadlineSeconds.*No node/);
 });
 
 test('nothing is deleted while a member runs, a StatefulSet may start one, or no pod serves the target', () => {
-  const stopped = ledSlots().map((slot) => ({ ...slot, pod: null, report: null }));
+  const stopped = ledInstances().map((instance) => ({ ...instance, pod: null, report: null }));
   const stepWith = (change: Scene['observed']) => {
     const sets = { Voters: { ...votersSet, replicas: 0 }, Readers: null };
-    const observed = { sets, slots: stopped, configuration: null, ...change };
+    const observed = { sets, instances: stopped, configuration: null, ...change };
     return recorded({ step: 'Stopping', observed })?.step;
   };
   assert.equal(stepWith({}), 'Deleting');
-  assert.equal(stepWith({ slots: ledSlots() }), undefined);
+  assert.equal(stepWith({ instances: ledInstances() }), undefined);
   assert.equal(
     stepWith({ sets: { Voters: { ...votersSet, replicas: 0, isObserved: false }, Readers: null } }),
     undefined,
@@ -193,23 +195,24 @@ test('nothing is deleted while a member runs, a StatefulSet may start one, or no
 
 test('a restore that waits for the members to stop names the pods that remain', () => {
   const blockersWith = (...running: readonly number[]) => {
-    const slots = ledSlots().map((slot) => ({
-      ...slot,
-      pod: running.includes(slot.ordinal) ? slot.pod : null,
+    const instances = ledInstances().map((instance) => ({
+      ...instance,
+      pod: running.includes(instance.ordinal) ? instance.pod : null,
       report: null,
     }));
     const sets = { Voters: { ...votersSet, replicas: 0, isObserved: false }, Readers: null };
-    return decide(requestedView({ step: 'Stopping', observed: { sets, slots, configuration: null } })).plan.blockers;
+    return decide(requestedView({ step: 'Stopping', observed: { sets, instances, configuration: null } })).plan
+      .blockers;
   };
   assert.deepEqual(blockersWith(0, 2), ['the members have not stopped: db-0, db-2']);
   assert.deepEqual(blockersWith(), ['the members have not stopped']);
 });
 
 test('both StatefulSets are deleted before the volumes, so that none keeps its former claim template', () => {
-  const slots = ledSlots().map((slot) => ({ ...slot, pod: null, report: null }));
+  const instances = ledInstances().map((instance) => ({ ...instance, pod: null, report: null }));
   const stopped = { ...votersSet, replicas: 0 };
   const deleted = (Voters: SetView | null, Readers: SetView | null) => {
-    const observed = { sets: { Voters, Readers }, slots, configuration: null };
+    const observed = { sets: { Voters, Readers }, instances, configuration: null };
     const { action } = decide(requestedView({ step: 'Deleting', observed }));
     return action?.kind === 'DeleteSet' ? action.set : action?.kind;
   };
@@ -221,7 +224,7 @@ test('both StatefulSets are deleted before the volumes, so that none keeps its f
 
 test('after the deletion, the cluster never starts empty or from spec.bootstrap, and another target can be requested', () => {
   const status = { hasFormed: undefined, clusterID: undefined };
-  const observed = { slots: [], configuration: null, sets: { Voters: null, Readers: null } };
+  const observed = { instances: [], configuration: null, sets: { Voters: null, Readers: null } };
   const scene = { step: 'Bootstrapping', status, observed } as const;
   const { spec } = requestedView({ ...scene, spec: { bootstrap: { etcd: {} } } });
   assert.deepEqual([spec.bootstrap?.etcd, spec.bootstrap?.restore?.archive?.clusterId], [undefined, clusterId]);
@@ -289,7 +292,7 @@ test('only the pod of the last backup waits for the fence', () => {
 });
 
 test('a last backup from before the fence is repeated once', () => {
-  const observed = { slots: fenced(9), lastBackup: lastBackupAs('Proved', '', 8) };
+  const observed = { instances: fenced(9), lastBackup: lastBackupAs('Proved', '', 8) };
   const second = recorded({ step: 'BackingUp', observed });
   assert.match(second!.former!.lastBackup!, /^db-last-[0-9a-f]{8}$/);
   assert.match(resumed(second, { observed })!.message!, /may lack writes/);

@@ -4,10 +4,10 @@ import type { RaftClusterSpecInput, RaftClusterStatus } from '../../api/types.ts
 import { decide } from '../../decide/decide.ts';
 import type { FetchedSnapshot } from '../../observe/pods/fetched-snapshot.ts';
 import {
+  instanceOf,
   podOf,
   reportedStatusOf,
   settledOf,
-  slotOf,
   startMs,
   volumeOf,
   votersSet,
@@ -24,8 +24,8 @@ function reconcile(
   afterMs: number,
   waitingReason: string | null,
 ): RaftClusterStatus {
-  const slots = [0, 1, 2].map((ordinal) =>
-    slotOf(ordinal, {
+  const instances = [0, 1, 2].map((ordinal) =>
+    instanceOf(ordinal, {
       pod: podOf(ordinal, { phase: 'Pending', isReady: false, snapshot: url, fetchError, waitingReason }),
       volume: volumeOf(ordinal, { incarnation: null, clusterId: null, memberId: null }),
       report: null,
@@ -37,7 +37,7 @@ function reconcile(
       { ...status, hasFormed: undefined, clusterID: undefined },
       {
         nowMs: startMs + afterMs,
-        slots,
+        instances,
         sets: { Voters: { ...votersSet, snapshot: url }, Readers: null },
         configuration: null,
         restorer: { kind: 'Serving', url },
@@ -71,13 +71,13 @@ const reached = { cluster_id: 'aa', revision: 41, backup: 'b', as_of: '2026-12-2
 
 /** Reconciles a cluster whose initial members wait for the bootstrap, after fetching from `url`. */
 function afterFetch(target: object, reports: readonly (FetchedSnapshot | null)[], servedUrl = url) {
-  const slots = reports.map((fetched, ordinal) => {
+  const instances = reports.map((fetched, ordinal) => {
     const { name, incarnation, peer_address, client_url } = reportedStatusOf(ordinal);
     const identity = { name, incarnation, peer_address, client_url, version: '1.0.0', format: 7, uptime_seconds: 1 };
-    return slotOf(ordinal, {
+    return instanceOf(ordinal, {
       pod: podOf(ordinal, { isReady: false, snapshot: url, fetched }),
       volume: volumeOf(ordinal, { clusterId: null, memberId: null }),
-      report: { kind: 'Answered', status: { ...identity, state: 'Parked', reason: 'NoData' } },
+      report: { kind: 'Responded', status: { ...identity, state: 'Parked', reason: 'NoData' } },
     });
   });
   const view = viewOf(
@@ -85,7 +85,7 @@ function afterFetch(target: object, reports: readonly (FetchedSnapshot | null)[]
       { bootstrap: { restore: { archive: { destination, ...target } } } },
       { hasFormed: undefined, clusterID: undefined },
       {
-        slots,
+        instances,
         sets: { Voters: { ...votersSet, snapshot: servedUrl }, Readers: null },
         configuration: null,
         restorer: { kind: 'Serving', url: servedUrl },

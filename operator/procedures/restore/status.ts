@@ -5,10 +5,10 @@ import { needsArchive } from '../../api/restore.ts';
 import { sentence, wholeSentence } from '../../api/sentence.ts';
 import type { Facts } from '../facts.ts';
 import { type Finding, no, yes } from '../finding.ts';
-import { judgeExistingBackups } from './existing-backups.ts';
+import { assessExistingBackups } from './existing-backups.ts';
 
 export function backupsExist({ view }: Facts): Finding | null {
-  const verdict = judgeExistingBackups(view);
+  const verdict = assessExistingBackups(view);
   return verdict.kind === 'Stop' ? yes('BackupsExist', wholeSentence(verdict.advice)) : null;
 }
 

@@ -6,10 +6,10 @@ import { decide } from '../../decide/decide.ts';
 import {
   clusterOf,
   image,
+  instanceOf,
   observedOf,
   podOf,
   reportedStatusOf,
-  slotOf,
   startMs,
   votersSet,
 } from '../../observe/testing/healthy.ts';
@@ -35,15 +35,15 @@ function latched(
   return observedOf({
     cluster: { ...cluster, metadata: { ...cluster.metadata, finalizers: [finalizer] } },
     operatorImage,
-    slots: [
-      slotOf(0, {
+    instances: [
+      instanceOf(0, {
         pod: podOf(0, { templateHash }),
-        report: { kind: 'Answered', status: reportedStatusOf(0, { peers: [keepsUp(2), keepsUp(3)] }) },
+        report: { kind: 'Responded', status: reportedStatusOf(0, { peers: [keepsUp(2), keepsUp(3)] }) },
       }),
-      slotOf(1, { pod: podOf(1, { templateHash }) }),
-      slotOf(2, {
+      instanceOf(1, { pod: podOf(1, { templateHash }) }),
+      instanceOf(2, {
         pod: podOf(2, { image: latchedImage, ...last }),
-        report: last.isReady === false ? null : { kind: 'Answered', status: reportedStatusOf(2) },
+        report: last.isReady === false ? null : { kind: 'Responded', status: reportedStatusOf(2) },
       }),
     ],
   });
@@ -76,19 +76,23 @@ function heldBack(observed: Observed): Observed {
  */
 function allDown(pod: Partial<PodView> | null): Observed {
   const observed = latched('wrong:1', broken, image);
-  const slots = observed.slots.map(({ ordinal }) =>
-    slotOf(ordinal, { pod: pod && podOf(ordinal, { image: 'wrong:1', ...pod }), report: null }),
+  const instances = observed.instances.map(({ ordinal }) =>
+    instanceOf(ordinal, { pod: pod && podOf(ordinal, { image: 'wrong:1', ...pod }), report: null }),
   );
-  return { ...observed, slots, configuration: null };
+  return { ...observed, instances, configuration: null };
 }
 
 test('a rollback does not wait for other clusters, a window or members', () => {
   const halfWay = latched('wrong:1', broken, image);
-  const unavailable = slotOf(1, { pod: podOf(1, { isReady: false, phase: 'Unknown' }), report: null });
+  const unavailable = instanceOf(1, { pod: podOf(1, { isReady: false, phase: 'Unknown' }), report: null });
   const states = {
     'one pod does not start': halfWay,
     'the image starts': latched('wrong:1', {}, image),
-    'the quorum hangs on that pod': { ...halfWay, slots: halfWay.slots.with(1, unavailable), configuration: null },
+    'the quorum hangs on that pod': {
+      ...halfWay,
+      instances: halfWay.instances.with(1, unavailable),
+      configuration: null,
+    },
     'no pod starts': allDown(broken),
     'no pod answers': allDown({ isReady: false }),
     'no pod is made': allDown(null),
@@ -100,7 +104,10 @@ test('a rollback does not wait for other clusters, a window or members', () => {
 test('a cluster whose image prevents bootstrap upgrades immediately, but one that is bootstrapping waits its turn', () => {
   const next = (pod: Partial<PodView>) => {
     const observed = withStatus(heldBack(allDown(pod)), { hasFormed: false });
-    return latchedImage({ ...observed, slots: observed.slots.map((slot) => ({ ...slot, volume: null })) });
+    return latchedImage({
+      ...observed,
+      instances: observed.instances.map((instance) => ({ ...instance, volume: null })),
+    });
   };
   assert.equal(next(broken), image);
   assert.equal(next({ isReady: false }), null);
@@ -174,7 +181,15 @@ test('a cluster waiting for a window reports when it opens, and still heals and 
   );
   assert.deepEqual(plan.blockers, [plan.reason]);
 
-  const outdated = waiting.slots.map((slot) => ({ ...slot, pod: { ...slot.pod!, templateHash: 'before' } }));
-  const edited = { ...waiting, nowMs: startMs + 60_000, slots: outdated, sets: { Voters: votersSet, Readers: null } };
+  const outdated = waiting.instances.map((instance) => ({
+    ...instance,
+    pod: { ...instance.pod!, templateHash: 'before' },
+  }));
+  const edited = {
+    ...waiting,
+    nowMs: startMs + 60_000,
+    instances: outdated,
+    sets: { Voters: votersSet, Readers: null },
+  };
   assert.equal(decide(viewOf(edited)).action?.kind, 'EvictPod', 'a setting of your own is rolled out');
 });

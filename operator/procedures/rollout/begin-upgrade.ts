@@ -33,9 +33,9 @@ export const beginUpgrade: Rule = (view) => {
       30_000,
     );
   }
-  const unwell = firstToWaitFor(view);
-  if (unwell !== undefined)
-    return consequence(`the upgrade to the operator's image starts when ${unwell.name} is healthy`);
+  const unhealthy = firstToWaitFor(view);
+  if (unhealthy !== undefined)
+    return consequence(`the upgrade to the operator's image starts when ${unhealthy.name} is healthy`);
   return choose(view, wanted, "it is the operator's image, and no other cluster is upgrading");
 };
 
@@ -97,8 +97,8 @@ function needsAnotherImage(view: ClusterView): boolean {
  */
 function firstToWaitFor(view: ClusterView): Instance | undefined {
   const { spec, status, instances } = view;
-  const isAsleep = spec.replicas === 0 && status.hibernation !== undefined;
-  if (status.hasFormed !== true || isAsleep) return undefined;
+  const isHibernated = spec.replicas === 0 && status.hibernation !== undefined;
+  if (status.hasFormed !== true || isHibernated) return undefined;
   // Without a quorum no member is healthy. If the current image broke the quorum, only another image restores it.
   if (view.configuration === null && needsAnotherImage(view)) return undefined;
   return instances.find(

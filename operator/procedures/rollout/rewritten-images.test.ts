@@ -5,7 +5,7 @@ import { decide } from '../../decide/decide.ts';
 import type { Pod } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/types.ts';
 import { podView } from '../../observe/pods/pod-view.ts';
-import { clusterOf, ledSlots, podOf, settledOf, startMs } from '../../observe/testing/healthy.ts';
+import { clusterOf, ledInstances, podOf, settledOf, startMs } from '../../observe/testing/healthy.ts';
 import type { Observed, PodView } from '../../observe/types.ts';
 import { podTemplate } from '../../resources/pod-template.ts';
 import { viewOf } from '../../view/cluster-view.ts';
@@ -22,8 +22,8 @@ function mirrored(image: string): Partial<PodView> {
 function stuck(last: Partial<PodView>, operatorImage: string): Observed {
   const old = { image: 'mirror/quorate:old', templateHash: 'old' };
   const pod = podOf(2, { isReady: false, phase: 'Pending', waitingReason: 'ErrImageNeverPull', ...last });
-  const slots = ledSlots([0, { pod: podOf(0, old) }], [1, { pod: podOf(1, old) }], [2, { pod, report: null }]);
-  return settledOf({}, { image: 'quorate:missing' }, { slots, operatorImage, nowMs: startMs + 60_000 });
+  const instances = ledInstances([0, { pod: podOf(0, old) }], [1, { pod: podOf(1, old) }], [2, { pod, report: null }]);
+  return settledOf({}, { image: 'quorate:missing' }, { instances, operatorImage, nowMs: startMs + 60_000 });
 }
 
 function chosenImage(observed: Observed): string | undefined {

@@ -5,18 +5,18 @@ import type { RaftClusterSpecInput } from '../../api/types.ts';
 import { decide } from '../../decide/decide.ts';
 import {
   configurationOf,
-  ledSlots,
+  instanceOf,
+  ledInstances,
   peerOf,
   podOf,
   reportedStatusOf,
   settledOf,
-  slotOf,
   startMs,
   volumeOf,
   votersSet,
 } from '../../observe/testing/healthy.ts';
 import { warnRefused } from '../../observe/testing/warnings.ts';
-import type { Observed, PodView, Slot } from '../../observe/types.ts';
+import type { Observed, ObservedInstance, PodView } from '../../observe/types.ts';
 import type { Decision } from '../../plan/decision.ts';
 import { viewOf } from '../../view/cluster-view.ts';
 
@@ -24,8 +24,8 @@ const before: Partial<PodView> = { templateHash: 'before', readyChangedMs: 0 };
 const done: Partial<PodView> = { readyChangedMs: 0 };
 
 function rolling(pods: readonly Partial<PodView>[], spec: RaftClusterSpecInput = {}, change: Partial<Observed> = {}) {
-  const slots = ledSlots(...pods.map((pod, n): [number, { pod: PodView }] => [n, { pod: podOf(n, pod) }]));
-  return decide(viewOf(settledOf(spec, {}, { slots, ...change })));
+  const instances = ledInstances(...pods.map((pod, n): [number, { pod: PodView }] => [n, { pod: podOf(n, pod) }]));
+  return decide(viewOf(settledOf(spec, {}, { instances, ...change })));
 }
 
 test('followers are evicted from the highest ordinal down, and the leader last after a transfer', () => {
@@ -40,13 +40,13 @@ test('followers are evicted from the highest ordinal down, and the leader last a
 test('a rollout keeps the leadership in its region', () => {
   for (const nearId of [2, 3]) {
     const peers = [2, 3].map((id) => ({ ...peerOf(id), round_trip_ms: id === nearId ? 2 : 80 }));
-    const report = { kind: 'Answered', status: reportedStatusOf(0, { peers, last_index: 9 }) } as const;
-    const slots = ledSlots(
+    const report = { kind: 'Responded', status: reportedStatusOf(0, { peers, last_index: 9 }) } as const;
+    const instances = ledInstances(
       [0, { pod: podOf(0, before), report }],
       [1, { pod: podOf(1, done) }],
       [2, { pod: podOf(2, done) }],
     );
-    const { action } = rolling([], {}, { slots });
+    const { action } = rolling([], {}, { instances });
     assert.equal(action?.kind === 'TransferLeader' && action.to, nearId);
   }
 });
@@ -85,13 +85,13 @@ test('a revert restarts a member that runs but cannot reach the others, also dur
   const step = (unreadyMs: number, replicas: number) => {
     const pod = podOf(1, { ...before, isReady: false, readyChangedMs: startMs - unreadyMs });
     const leader = reportedStatusOf(0, { peers: [{ ...peerOf(2), last_contact_ms: 600_000 }, peerOf(3)] });
-    const slots = ledSlots(
-      [0, { pod: podOf(0, done), report: { kind: 'Answered', status: leader } }],
-      [1, { pod, report: { kind: 'Answered', status: reportedStatusOf(1, { leader: 0 }) } }],
+    const instances = ledInstances(
+      [0, { pod: podOf(0, done), report: { kind: 'Responded', status: leader } }],
+      [1, { pod, report: { kind: 'Responded', status: reportedStatusOf(1, { leader: 0 }) } }],
       [2, { pod: podOf(2, done) }],
     );
     const target = { replicas, readReplicas: 0, generation: 1 };
-    const observed = { slots, configuration: configurationOf(3), ...spentBudget };
+    const observed = { instances, configuration: configurationOf(3), ...spentBudget };
     return stepOf(decide(viewOf(settledOf({ replicas }, { target }, observed))));
   };
   assert.equal(step(59_000, 3), 'none', 'the member may still catch up');
@@ -101,17 +101,20 @@ test('a revert restarts a member that runs but cannot reach the others, also dur
 
 test('a revert restarts the second of two voters, whose new pod has cost the quorum by not reaching the first', () => {
   const step = (unreadyMs: number, outdatedOrdinal: number) => {
-    const slots = [0, 1].map((ordinal) => {
+    const instances = [0, 1].map((ordinal) => {
       const pod = podOf(ordinal, {
         ...(ordinal === outdatedOrdinal ? before : done),
         createdMs: ordinal,
         isReady: false,
         readyChangedMs: startMs - unreadyMs,
       });
-      return slotOf(ordinal, { pod, report: { kind: 'Answered', status: reportedStatusOf(ordinal, { leader: 0 }) } });
+      return instanceOf(ordinal, {
+        pod,
+        report: { kind: 'Responded', status: reportedStatusOf(ordinal, { leader: 0 }) },
+      });
     });
     const target = { replicas: 2, readReplicas: 0, generation: 1 };
-    const observed = { slots, configuration: null, sets: { Voters: { ...votersSet, replicas: 2 }, Readers: null } };
+    const observed = { instances, configuration: null, sets: { Voters: { ...votersSet, replicas: 2 }, Readers: null } };
     return stepOf(decide(viewOf(settledOf({ replicas: 2 }, { target }, observed))));
   };
   assert.equal(step(60_000, 1), 'DeletePod db-1');
@@ -136,15 +139,15 @@ test('the disruption budget can block a restart, and the Manual strategy leaves 
   );
 });
 
-function manualAdvice(...changes: readonly [number, Partial<Slot>][]): string {
-  const { plan } = rolling([], { updateStrategy: { type: 'Manual' } }, { slots: ledSlots(...changes) });
+function manualAdvice(...changes: readonly [number, Partial<ObservedInstance>][]): string {
+  const { plan } = rolling([], { updateStrategy: { type: 'Manual' } }, { instances: ledInstances(...changes) });
   return plan.blockers.find((blocker) => blocker.includes('is Manual')) ?? assert.fail(JSON.stringify(plan));
 }
 
 test('with Manual, an unhealthy member may still vote, so its deletion needs a quorum of the others', () => {
   const restarting = { pod: podOf(1, { isReady: false }), report: null };
   const withoutDirectory = reportedStatusOf(2, { data_directory_deleted: true });
-  for (const report of [null, { kind: 'Answered', status: withoutDirectory }] as const) {
+  for (const report of [null, { kind: 'Responded', status: withoutDirectory }] as const) {
     const advice = manualAdvice([1, restarting], [2, { pod: podOf(2, before), report }]);
     assert.match(advice, /once the other voters are a healthy quorum, delete pod db-2,/);
   }
@@ -174,14 +177,16 @@ test('kubectl rollout restart of the StatefulSet restarts its pods in order, eac
 });
 
 test('a rollout does not wait for the pods of new members that follow a rejected claim', () => {
-  const stepWith = (first: Partial<Slot>) => {
+  const stepWith = (first: Partial<ObservedInstance>) => {
     const missing = { pod: null, volume: null, report: null };
-    const members = ledSlots(...[0, 1, 2].map((n): [number, Partial<Slot>] => [n, { pod: podOf(n, before) }]));
-    const slots = [...members, slotOf(3, { ...missing, ...first }), slotOf(4, missing)];
+    const members = ledInstances(
+      ...[0, 1, 2].map((n): [number, Partial<ObservedInstance>] => [n, { pod: podOf(n, before) }]),
+    );
+    const instances = [...members, instanceOf(3, { ...missing, ...first }), instanceOf(4, missing)];
     const sets = { Voters: { ...votersSet, replicas: 5 }, Readers: null };
     const target = { replicas: 5, readReplicas: 0, generation: 1 };
     return stepOf(
-      decide(viewOf(settledOf({ replicas: 5 }, { target }, { slots, sets, configuration: configurationOf(3) }))),
+      decide(viewOf(settledOf({ replicas: 5 }, { target }, { instances, sets, configuration: configurationOf(3) }))),
     );
   };
   assert.equal(stepWith({}), 'none');

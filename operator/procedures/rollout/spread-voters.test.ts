@@ -5,10 +5,10 @@ import type { RaftClusterSpecInput, RaftClusterStatus } from '../../api/types.ts
 import { decide } from '../../decide/decide.ts';
 import {
   configurationOf,
-  ledSlots,
+  instanceOf,
+  ledInstances,
   podOf,
   settledOf,
-  slotOf,
   startMs,
   volumeOf,
 } from '../../observe/testing/healthy.ts';
@@ -19,8 +19,8 @@ const calm: Partial<PodView> = { readyChangedMs: 0 };
 const shared: CriticalNode = { name: 'b', voters: ['db-0', 'db-1'], candidateNodes: { 'db-0': ['c'], 'db-1': ['c'] } };
 
 function sharing(status: RaftClusterStatus = {}, criticalNode = shared, pod = calm, spec: RaftClusterSpecInput = {}) {
-  const slots = ledSlots(...[0, 1, 2].map((n): [number, { pod: PodView }] => [n, { pod: podOf(n, pod) }]));
-  return decide(viewOf(settledOf(spec, status, { slots, criticalNode }))).action;
+  const instances = ledInstances(...[0, 1, 2].map((n): [number, { pod: PodView }] => [n, { pod: podOf(n, pod) }]));
+  return decide(viewOf(settledOf(spec, status, { instances, criticalNode }))).action;
 }
 
 test('a follower is evicted after its candidate nodes are recorded', () => {
@@ -61,12 +61,12 @@ test('a recorded move is not performed once no other node can run the voter', ()
 });
 
 test('a volume retained after a scale-down does not prevent a move', () => {
-  const slots = ledSlots(...[0, 1, 2].map((n): [number, { pod: PodView }] => [n, { pod: podOf(n, calm) }]));
-  const kept = slotOf(3, { pod: null, report: null, volume: volumeOf(3, { isReleased: true }) });
+  const instances = ledInstances(...[0, 1, 2].map((n): [number, { pod: PodView }] => [n, { pod: podOf(n, calm) }]));
+  const kept = instanceOf(3, { pod: null, report: null, volume: volumeOf(3, { isReleased: true }) });
   const observed = settledOf(
     {},
     {},
-    { slots: [...slots, kept], configuration: configurationOf(3), criticalNode: shared },
+    { instances: [...instances, kept], configuration: configurationOf(3), criticalNode: shared },
   );
   const { action } = decide(viewOf(observed));
   assert.ok(action?.kind === 'Record' && action.status.lastMove?.name === 'db-1');

@@ -14,7 +14,7 @@ export const versionReasons: readonly string[] = ['UnsupportedVersion', 'Version
 
 /** Whether all pods match the spec and run the current image. */
 export const membersUpToDate: Finder = (facts) => {
-  const { view, observed, cluster, outdated, wantedSlots, previous, rollout, failedTemplate: failed } = facts;
+  const { view, observed, cluster, outdated, wantedInstances, previous, rollout, failedTemplate: failed } = facts;
   const { spec } = cluster;
   const unsupported = describeOldMembers(view);
   if (unsupported !== null) return no('UnsupportedVersion', `${unsupported}.`);
@@ -32,8 +32,8 @@ export const membersUpToDate: Finder = (facts) => {
   const isGivenUp =
     rollout.kind === 'Invalid' ||
     rollout.history.backoff !== null ||
-    wantedSlots.every(({ name }) => outdated.includes(name));
-  if (isWanted && wantedSlots.length > 0 && isGivenUp)
+    wantedInstances.every(({ name }) => outdated.includes(name));
+  if (isWanted && wantedInstances.length > 0 && isGivenUp)
     return no('TemplateFailed', `${capitalized(failedTemplateAdvice({ ...view, status: previous }, failed))}.`);
   if (outdated.length > 0) {
     const what = `${listed(outdated)} still ${verb(outdated, 'runs', 'run')} an outdated pod template`;
@@ -54,7 +54,7 @@ export const membersUpToDate: Finder = (facts) => {
             `image ${observed.operatorImage}.`,
     );
   }
-  if (observed.slots.every(({ pod }) => pod === null)) return unknown('NoPods', 'There are no pods.');
+  if (observed.instances.every(({ pod }) => pod === null)) return unknown('NoPods', 'There are no pods.');
   if (spec.image === undefined && isOperatorTooOld(view)) {
     return yes(
       'OperatorTooOld',

@@ -6,26 +6,26 @@ import { decide } from '../../decide/decide.ts';
 import { classifyUnschedulable } from '../../observe/pods/pod-causes.ts';
 import {
   configurationOf,
-  ledSlots,
+  instanceOf,
+  ledInstances,
   memberOf,
   peerOf,
   podOf,
   reportedStatusOf,
   settledOf,
-  slotOf,
   startMs,
   volumeOf,
   votersSet,
 } from '../../observe/testing/healthy.ts';
 import { warnPending, warnRefused } from '../../observe/testing/warnings.ts';
-import type { Disk, Observed, PodView, Slot } from '../../observe/types.ts';
+import type { Disk, Observed, ObservedInstance, PodView } from '../../observe/types.ts';
 import { statusOf } from '../../status/status-of.ts';
 import { isoTime, viewOf } from '../../view/cluster-view.ts';
 import { computeRevision } from '../../view/rollout-state.ts';
 
 type Situation = {
   readonly voters?: number;
-  readonly slots?: Readonly<Record<number, Partial<Slot>>>;
+  readonly instances?: Readonly<Record<number, Partial<ObservedInstance>>>;
   readonly rollout?: Omit<Rollout, 'revision'>;
   readonly spec?: RaftClusterSpecInput;
   readonly status?: RaftClusterStatus;
@@ -40,14 +40,19 @@ function pod(ordinal: number, templateHash: string, ageSeconds: number, change: 
   return podOf(ordinal, { templateHash, createdMs, readyChangedMs: createdMs, ...change });
 }
 
-function down(ordinal: number, templateHash: string, ageSeconds: number, change: Partial<PodView> = {}): Partial<Slot> {
+function down(
+  ordinal: number,
+  templateHash: string,
+  ageSeconds: number,
+  change: Partial<PodView> = {},
+): Partial<ObservedInstance> {
   return { pod: pod(ordinal, templateHash, ageSeconds, { isReady: false, ...change }), report: null };
 }
 
 /** Reconciles a cluster whose members are healthy with the proven template `old`, while its spec asks for `now`. */
-function reconcile({ voters = 3, slots = {}, rollout, spec, status, set, observed }: Situation) {
+function reconcile({ voters = 3, instances = {}, rollout, spec, status, set, observed }: Situation) {
   const ordinals = Array.from({ length: voters }, (_, ordinal) => ordinal);
-  const peers = ordinals.filter((ordinal) => slots[ordinal]?.report !== null).map((ordinal) => peerOf(ordinal + 1));
+  const peers = ordinals.filter((ordinal) => instances[ordinal]?.report !== null).map((ordinal) => peerOf(ordinal + 1));
   const members = ordinals.map((ordinal) => ({
     name: `db-${ordinal}`,
     role: 'Follower' as const,
@@ -62,11 +67,11 @@ function reconcile({ voters = 3, slots = {}, rollout, spec, status, set, observe
         { replicas, ...spec },
         { target: { replicas, readReplicas: 0, generation: 1 }, members, ...recorded },
         {
-          slots: Array.from({ length: replicas }, (_, ordinal) =>
-            slotOf(ordinal, {
+          instances: Array.from({ length: replicas }, (_, ordinal) =>
+            instanceOf(ordinal, {
               pod: pod(ordinal, 'old', 9000),
-              report: { kind: 'Answered', status: reportedStatusOf(ordinal, { peers, last_index: 9 }) },
-              ...slots[ordinal],
+              report: { kind: 'Responded', status: reportedStatusOf(ordinal, { peers, last_index: 9 }) },
+              ...instances[ordinal],
             }),
           ),
           sets: { Voters: live, Readers: null },
@@ -111,16 +116,16 @@ test('the StatefulSet holds the new template only until the trial pod exists', (
   assert.partialDeepStrictEqual(reconcile({}), { step: 'TrialStarted db-2', held: 'old' });
   assert.partialDeepStrictEqual(reconcile({ rollout: { trial } }), { step: 'Wait', held: 'now', proven: 'old' });
   assert.equal(reconcile({ rollout: { trial }, set: holdingNew }).step, 'EvictPod db-2');
-  assert.equal(reconcile({ rollout: { trial }, set: holdingNew, slots: { 2: down(2, 'now', 0) } }).held, 'old');
+  assert.equal(reconcile({ rollout: { trial }, set: holdingNew, instances: { 2: down(2, 'now', 0) } }).held, 'old');
   assert.equal(
-    reconcile({ rollout: { trial }, slots: { 1: { pod: null, report: null } } }).step,
+    reconcile({ rollout: { trial }, instances: { 1: { pod: null, report: null } } }).step,
     'TrialInterrupted db',
   );
 });
 
 test('a template is proven once all members respond with it, at the required version, for minReadySeconds', () => {
-  const proven = (last: Partial<Slot>, spec = {}) =>
-    reconcile({ spec, slots: { 0: { pod: pod(0, 'now', 60) }, 1: { pod: pod(1, 'now', 60) }, 2: last } }).proven;
+  const proven = (last: Partial<ObservedInstance>, spec = {}) =>
+    reconcile({ spec, instances: { 0: { pod: pod(0, 'now', 60) }, 1: { pod: pod(1, 'now', 60) }, 2: last } }).proven;
   assert.equal(proven({ pod: pod(2, 'now', 5) }), 'now');
   assert.equal(proven({ pod: pod(2, 'now', 4) }), 'old');
   assert.equal(proven({ pod: pod(2, 'now', 5), report: null }), 'old');
@@ -130,12 +135,15 @@ test('a template is proven once all members respond with it, at the required ver
 
 test('a failure is reported at once, and each retry comes later and waits longer', () => {
   const after = (seconds: number, failures = 0) =>
-    reconcile({ rollout: { trial, failures }, slots: { 2: down(2, 'now', seconds, unschedulable) } });
+    reconcile({ rollout: { trial, failures }, instances: { 2: down(2, 'now', seconds, unschedulable) } });
   assert.partialDeepStrictEqual(after(1), { step: 'Wait', status: { failedTemplate: { reason: 'Unschedulable' } } });
   assert.equal(after(30).status.rollout?.retryAt, ago(-60));
   assert.equal(after(119, 2).step, 'Wait');
   assert.equal(after(120, 2).status.rollout?.retryAt, ago(-240));
-  assert.equal(reconcile({ ...failed(60), slots: { 2: down(2, 'now', 30, unschedulable) } }).step, 'DeletePod db-2');
+  assert.equal(
+    reconcile({ ...failed(60), instances: { 2: down(2, 'now', 30, unschedulable) } }).step,
+    'DeletePod db-2',
+  );
   assert.partialDeepStrictEqual(reconcile(failed(1)), { step: 'Wait', status: { failedTemplate } });
   assert.equal(reconcile(failed(0)).step, 'TrialStarted db-2');
 });
@@ -152,7 +160,7 @@ test('from its third failure, a template keeps a member down for at most a tenth
       const after = (age: number) =>
         reconcile({
           rollout: { trial: { ...trial, since: ago(age) }, failures },
-          slots: { 2: down(2, 'now', age, problem) },
+          instances: { 2: down(2, 'now', age, problem) },
         });
       assert.equal(after(seconds - 1).step, 'Wait', 'a slow start still gets its time');
       assert.partialDeepStrictEqual(after(seconds).status.rollout, {
@@ -162,7 +170,7 @@ test('from its third failure, a template keeps a member down for at most a tenth
       assert.equal(after(100 * seconds).status.rollout!.nextTrialAt, ago(-20 * seconds), 'the operator was down');
     }
   }
-  const second = reconcile({ rollout: { trial, failures: 1 }, slots: { 2: down(2, 'now', 60, crashing) } });
+  const second = reconcile({ rollout: { trial, failures: 1 }, instances: { 2: down(2, 'now', 60, crashing) } });
   assert.deepEqual([second.step, second.status.rollout!.nextTrialAt], ['TrialFailed db-2', undefined]);
 });
 
@@ -172,9 +180,9 @@ test('the longer delay applies only to healthy members, and ends with a requeste
   assert.match(reconcile(delayed).plan.reason, new RegExp(`wait for the retry at ${ago(-1)}`));
   assert.equal(reconcile({ ...delayed, rollout: { ...rollout, nextTrialAt: ago(0) } }).step, 'TrialStarted db-2');
   assert.equal(reconcile({ ...delayed, set: { restartedAt: ago(0) } }).step, 'TrialStarted db-2');
-  assert.equal(reconcile({ ...delayed, slots: { 2: down(2, 'old', 90, crashing) } }).step, 'RepairStarted db-2');
-  const slots = { 2: down(2, 'old', 1), 3: { pod: null, volume: null, report: null } };
-  const growing = reconcile({ ...delayed, spec: { replicas: 4 }, set: { replicas: 3 }, slots });
+  assert.equal(reconcile({ ...delayed, instances: { 2: down(2, 'old', 90, crashing) } }).step, 'RepairStarted db-2');
+  const instances = { 2: down(2, 'old', 1), 3: { pod: null, volume: null, report: null } };
+  const growing = reconcile({ ...delayed, spec: { replicas: 4 }, set: { replicas: 3 }, instances });
   assert.partialDeepStrictEqual(growing.action, { kind: 'ScaleSet', replicas: 4 });
 });
 
@@ -186,17 +194,23 @@ test('a pause warns of an unproven template in the StatefulSet, or in the pod of
     assert.match(plan.blockers[0]!, /StatefulSet db holds an unproven pod template/);
     assert.match(findCondition(status, 'Paused').message, /StatefulSet db holds an unproven pod template/);
   }
-  assert.match(pause({ slots: { 2: down(2, 'now', 5, crashing) } }).plan.blockers[0]!, /db-2 is down with an unproven/);
+  assert.match(
+    pause({ instances: { 2: down(2, 'now', 5, crashing) } }).plan.blockers[0]!,
+    /db-2 is down with an unproven/,
+  );
   assert.deepEqual(pause({}).plan.blockers, []);
-  assert.deepEqual(pause({ slots: [0, 1, 2].map((ordinal) => ({ pod: pod(ordinal, 'now', 60) })) }).plan.blockers, []);
+  assert.deepEqual(
+    pause({ instances: [0, 1, 2].map((ordinal) => ({ pod: pod(ordinal, 'now', 60) })) }).plan.blockers,
+    [],
+  );
 });
 
 test('a slow pull continues, but no trial does once another voter is down', () => {
   const pulling = down(2, 'now', 1800, { phase: 'Pending' });
-  assert.equal(reconcile({ rollout: { trial }, slots: { 2: pulling } }).step, 'Wait');
-  assert.equal(reconcile({ slots: { 2: pulling, 1: down(1, 'old', 1) } }).step, 'DeletePod db-2');
+  assert.equal(reconcile({ rollout: { trial }, instances: { 2: pulling } }).step, 'Wait');
+  assert.equal(reconcile({ instances: { 2: pulling, 1: down(1, 'old', 1) } }).step, 'DeletePod db-2');
   assert.equal(
-    reconcile({ rollout: { trial }, slots: { 2: down(2, 'now', 1, unschedulable), 1: down(1, 'old', 1) } }).step,
+    reconcile({ rollout: { trial }, instances: { 2: down(2, 'now', 1, unschedulable), 1: down(1, 'old', 1) } }).step,
     'TrialFailed db-2',
   );
 });
@@ -234,13 +248,17 @@ test('invalid settings start no trial, test or repair, and do not delay healing'
     assert.deepEqual([step, held, status.failedTemplate?.reason], ['Wait', 'old', 'InvalidSettings']);
     assert.match(findCondition(status, 'Stalled').message, /'often'.*revert or fix the spec\.$/);
   }
-  assert.equal(reconcile({ observed, slots: { 2: down(2, 'old', 400, crashing) } }).step, 'ReplacingMember db-2');
-  assert.equal(reconcile({ observed, slots: { 2: down(2, 'now', 400, crashing) } }).step, 'DeletePod db-2');
+  assert.equal(reconcile({ observed, instances: { 2: down(2, 'old', 400, crashing) } }).step, 'ReplacingMember db-2');
+  assert.equal(reconcile({ observed, instances: { 2: down(2, 'now', 400, crashing) } }).step, 'DeletePod db-2');
 });
 
 test('invalid settings delete no pod if updates are manual', () => {
   const spec = { updateStrategy: { type: 'Manual' } } as const;
-  const { step, held } = reconcile({ spec, observed: { settingsError }, slots: { 2: down(2, 'now', 60, crashing) } });
+  const { step, held } = reconcile({
+    spec,
+    observed: { settingsError },
+    instances: { 2: down(2, 'now', 60, crashing) },
+  });
   assert.deepEqual([step, held], ['Wait', 'old']);
 });
 
@@ -251,11 +269,11 @@ test('invalid settings also halt a rollout without a proven template', () => {
 });
 
 test("settings block only the operator's own version, and otherwise cause a warning", () => {
-  const pinned = (status: RaftClusterStatus, spec = {}, slots = {}) => {
+  const pinned = (status: RaftClusterStatus, spec = {}, instances = {}) => {
     const result = reconcile({
       spec: { image: 'mirror', ...spec },
       status: { image: 'mirror', ...status },
-      slots,
+      instances,
       observed: { settingsError },
     });
     return [result.step, findCondition(result.status, 'Degraded').reason];
@@ -277,17 +295,17 @@ test("settings block only the operator's own version, and otherwise cause a warn
 test('a dead member is replaced after both templates, and condemns neither', () => {
   const [withOld, withNew] = [{ 2: down(2, 'old', 400, crashing) }, { 2: down(2, 'now', 400, crashing) }];
   const repair = { trial: { repairing: ['db-2'], since: ago(0) } };
-  assert.equal(reconcile({ slots: withOld }).step, 'RepairStarted db-2');
-  assert.equal(reconcile({ slots: withOld, rollout: repair, set: holdingNew }).step, 'DeletePod db-2');
-  const { status } = reconcile({ slots: withNew, rollout: repair });
+  assert.equal(reconcile({ instances: withOld }).step, 'RepairStarted db-2');
+  assert.equal(reconcile({ instances: withOld, rollout: repair, set: holdingNew }).step, 'DeletePod db-2');
+  const { status } = reconcile({ instances: withNew, rollout: repair });
   assert.equal(status.failedTemplate, undefined);
-  assert.equal(reconcile({ slots: withNew, rollout: status.rollout! }).step, 'DeletePod db-2');
-  assert.equal(reconcile({ slots: withOld, rollout: status.rollout! }).step, 'ReplacingMember db-2');
+  assert.equal(reconcile({ instances: withNew, rollout: status.rollout! }).step, 'DeletePod db-2');
+  assert.equal(reconcile({ instances: withOld, rollout: status.rollout! }).step, 'ReplacingMember db-2');
 });
 
 test('a member keeps its volume during its trial, even after the healing timeout', () => {
-  const slots = { 1: { pod: pod(1, 'now', 900) }, 2: down(2, 'now', 400, crashing) };
-  assert.equal(reconcile({ slots, rollout: { trial, failures: 4 } }).step, 'Wait');
+  const instances = { 1: { pod: pod(1, 'now', 900) }, 2: down(2, 'now', 400, crashing) };
+  assert.equal(reconcile({ instances, rollout: { trial, failures: 4 } }).step, 'Wait');
 });
 
 test('the spec applies directly with Manual, and if the proven image lacks the data format', () => {
@@ -304,7 +322,9 @@ test('the template of an earlier operator is proven only if members are healthy 
 test('an additional pod without capacity neither delays a trial nor competes with it', () => {
   const growing = {
     spec: { replicas: 4 },
-    slots: { 3: { ...down(3, 'old', 60, unschedulable), volume: volumeOf(3, { incarnation: null, clusterId: null }) } },
+    instances: {
+      3: { ...down(3, 'old', 60, unschedulable), volume: volumeOf(3, { incarnation: null, clusterId: null }) },
+    },
   };
   assert.partialDeepStrictEqual(reconcile(growing), { step: 'TrialStarted db-2', desired: { minAvailable: 2 } });
   assert.partialDeepStrictEqual(reconcile({ ...growing, rollout: { trial } }).action, {
@@ -313,15 +333,15 @@ test('an additional pod without capacity neither delays a trial nor competes wit
   });
 });
 
-const withoutQuorum = (slot: (ordinal: number) => Partial<Slot>): Situation => ({
-  slots: [0, 1, 2].map(slot),
+const withoutQuorum = (instance: (ordinal: number) => Partial<ObservedInstance>): Situation => ({
+  instances: [0, 1, 2].map(instance),
   observed: { configuration: null },
 });
 
 test('a corrected Secret reaches one pod at a time, although no quorum responds', () => {
   const peers = withoutQuorum((ordinal) => ({
     ...down(ordinal, 'old', 60),
-    report: { kind: 'Answered', status: reportedStatusOf(ordinal, { leader: 0 }) },
+    report: { kind: 'Responded', status: reportedStatusOf(ordinal, { leader: 0 }) },
   }));
   const clients = withoutQuorum(() => ({
     report: { kind: 'Unreachable', error: 'certificate has expired', tlsFailure: 'Certificate' },
@@ -333,7 +353,7 @@ test('a corrected Secret reaches one pod at a time, although no quorum responds'
     assert.equal(reconcile(expired).step, 'RepairStarted db-0, db-1, db-2');
     const repairing = { ...expired, rollout: reconcile(expired).status.rollout!, set: holdingNew };
     assert.equal(reconcile(repairing).step, step);
-    assert.equal(reconcile({ ...repairing, slots: { ...expired.slots, 0: down(0, 'now', 1) } }).step, 'Wait');
+    assert.equal(reconcile({ ...repairing, instances: { ...expired.instances, 0: down(0, 'now', 1) } }).step, 'Wait');
   }
 });
 
@@ -352,31 +372,41 @@ test('a hibernated cluster resumes with an edit, unless that is known to fail', 
 });
 
 test('a healthy member that loses its pod during a repair returns with the proven template', () => {
-  const rollout = reconcile({ slots: { 2: down(2, 'old', 400, crashing) } }).status.rollout!;
+  const rollout = reconcile({ instances: { 2: down(2, 'old', 400, crashing) } }).status.rollout!;
   const [gone, starting] = [{ pod: null, report: null }, down(2, 'now', 5)];
-  assert.equal(reconcile({ rollout, slots: { 2: gone } }).held, 'now');
-  assert.equal(reconcile({ rollout, slots: { 2: starting, 1: gone }, observed: { configuration: null } }).held, 'old');
-  const extended = reconcile({ rollout, slots: { 2: starting, 1: down(1, 'old', 400, crashing) } }).status.rollout!;
-  assert.equal(reconcile({ rollout: extended, slots: { 2: starting, 1: gone } }).held, 'now');
+  assert.equal(reconcile({ rollout, instances: { 2: gone } }).held, 'now');
+  assert.equal(
+    reconcile({ rollout, instances: { 2: starting, 1: gone }, observed: { configuration: null } }).held,
+    'old',
+  );
+  const extended = reconcile({ rollout, instances: { 2: starting, 1: down(1, 'old', 400, crashing) } }).status.rollout!;
+  assert.equal(reconcile({ rollout: extended, instances: { 2: starting, 1: gone } }).held, 'now');
 });
 
 test('a template that has failed does not interrupt a member that is pulling its image', () => {
-  const pulling = { voters: 1, slots: [down(0, 'old', 90, { phase: 'Pending' })], observed: { configuration: null } };
+  const pulling = {
+    voters: 1,
+    instances: [down(0, 'old', 90, { phase: 'Pending' })],
+    observed: { configuration: null },
+  };
   assert.equal(reconcile({ ...pulling, ...failed(-9000) }).step, 'Wait');
-  assert.equal(reconcile({ ...failed(-9000), slots: { 2: down(2, 'old', 90, crashing) } }).step, 'RepairStarted db-2');
+  assert.equal(
+    reconcile({ ...failed(-9000), instances: { 2: down(2, 'old', 90, crashing) } }).step,
+    'RepairStarted db-2',
+  );
 });
 
 test('a trial fails if no scheduler handles its pod', () => {
   const { step, status } = reconcile({
     rollout: { trial },
-    slots: { 2: down(2, 'now', 60, { phase: 'Pending', node: null }) },
+    instances: { 2: down(2, 'now', 60, { phase: 'Pending', node: null }) },
   });
   assert.equal(step, 'TrialFailed db-2');
   assert.match(status.failedTemplate!.message, /schedulerName/);
 });
 
 /** A pod with the new template that waited a minute for its disk, and has failed to mount it for this long. */
-function failMount(ordinal: number, seconds: number): Partial<Slot> {
+function failMount(ordinal: number, seconds: number): Partial<ObservedInstance> {
   const note = 'MountVolume.SetUp failed for volume "pvc-1" : applyFSGroup failed';
   return {
     ...down(ordinal, 'now', 60 + seconds, { phase: 'Pending' }),
@@ -385,7 +415,7 @@ function failMount(ordinal: number, seconds: number): Partial<Slot> {
 }
 
 test('a trial tolerates mount errors for two minutes', () => {
-  assert.equal(reconcile({ rollout: { trial }, slots: { 2: failMount(2, 119) } }).step, 'Wait');
+  assert.equal(reconcile({ rollout: { trial }, instances: { 2: failMount(2, 119) } }).step, 'Wait');
 });
 
 test('a missing key of a Secret fails a trial after 30 s', () => {
@@ -393,33 +423,36 @@ test('a missing key of a Secret fails a trial after 30 s', () => {
     'FailedMount',
     'MountVolume.SetUp failed for volume "ca" : references non-existent secret key: ca.crt',
   );
-  const slots = { 2: { ...down(2, 'now', 30, { phase: 'Pending' }), warning } };
-  assert.equal(reconcile({ rollout: { trial }, slots }).step, 'TrialFailed db-2');
+  const instances = { 2: { ...down(2, 'now', 30, { phase: 'Pending' }), warning } };
+  assert.equal(reconcile({ rollout: { trial }, instances }).step, 'TrialFailed db-2');
 });
 
 test('a volume that fails in two trials counts against the template', () => {
-  const slots = { 2: failMount(2, 120) };
-  const first = reconcile({ rollout: { trial }, slots });
+  const instances = { 2: failMount(2, 120) };
+  const first = reconcile({ rollout: { trial }, instances });
   assert.equal(first.step, 'TrialInterrupted db');
-  assert.equal(reconcile({ rollout: { ...first.status.rollout, trial }, slots }).step, 'TrialFailed db-2');
+  assert.equal(reconcile({ rollout: { ...first.status.rollout, trial }, instances }).step, 'TrialFailed db-2');
 });
 
 test("an earlier member's failed repair does not cost another member its volume", () => {
   const failedRepair = { failures: 1, retryAt: ago(-600), message: 'EIO' };
   const updated = { pod: pod(2, 'now', 60) };
-  const rollout = reconcile({ rollout: { trial, failedRepair }, slots: { 2: updated } }).status.rollout!;
-  const slots = { 2: updated, 1: down(1, 'old', 400, crashing) };
-  assert.equal(reconcile({ rollout, slots }).step, 'RepairStarted db-1');
+  const rollout = reconcile({ rollout: { trial, failedRepair }, instances: { 2: updated } }).status.rollout!;
+  const instances = { 2: updated, 1: down(1, 'old', 400, crashing) };
+  assert.equal(reconcile({ rollout, instances }).step, 'RepairStarted db-1');
 });
 
 test('without a proven template, members that find no leader are not restarted with a failed template', () => {
-  const { slots } = withoutQuorum((ordinal) => ({
+  const { instances } = withoutQuorum((ordinal) => ({
     ...down(ordinal, 'old', 60),
-    report: { kind: 'Answered', status: reportedStatusOf(ordinal, { leader: 0 }) },
+    report: { kind: 'Responded', status: reportedStatusOf(ordinal, { leader: 0 }) },
   }));
   const observed = { configuration: null, sets: { Voters: { ...votersSet, ...holdingNew }, Readers: null } };
-  assert.equal(reconcile({ slots: slots!, observed }).step, 'DeletePod db-0');
-  assert.equal(reconcile({ slots: { ...slots, 2: down(2, 'now', 900, unschedulable) }, observed }).step, 'Wait');
+  assert.equal(reconcile({ instances: instances!, observed }).step, 'DeletePod db-0');
+  assert.equal(
+    reconcile({ instances: { ...instances, 2: down(2, 'now', 900, unschedulable) }, observed }).step,
+    'Wait',
+  );
 });
 
 test('voters without a proven template keep running after the template has failed on a read replica', () => {
@@ -435,8 +468,8 @@ test('voters without a proven template keep running after the template has faile
 });
 
 test('a container that has exited is an error before the kubelet reports a crash loop', () => {
-  const slots = { 2: down(2, 'now', 30, { exitMessage: 'EIO' }) };
-  assert.equal(reconcile({ rollout: { trial }, slots }).step, 'TrialFailed db-2');
+  const instances = { 2: down(2, 'now', 30, { exitMessage: 'EIO' }) };
+  assert.equal(reconcile({ rollout: { trial }, instances }).step, 'TrialFailed db-2');
 });
 
 test('with one or two voters, a mount failure that lasts 30 s fails the first trial', () => {
@@ -445,34 +478,43 @@ test('with one or two voters, a mount failure that lasts 30 s fails the first tr
       reconcile({
         voters,
         rollout: { trial: { ...trial, member: 'db-0' } },
-        slots: [failMount(0, seconds)],
+        instances: [failMount(0, seconds)],
         observed: { configuration: null },
       });
     assert.deepEqual([after(29).step, after(30).step], ['Wait', 'TrialFailed db-0']);
     assert.match(after(30).status.failedTemplate!.message, /applyFSGroup/);
-    const reverting = { voters, ...failed(60), slots: [failMount(0, 30)], observed: { configuration: null } };
+    const reverting = { voters, ...failed(60), instances: [failMount(0, 30)], observed: { configuration: null } };
     assert.equal(reconcile(reverting).step, 'DeletePod db-0');
   }
 });
 
 test('a resize during a halted rollout restarts the member with the proven template, and says why', () => {
   const volume = volumeOf(2, { resizePendingSinceMs: startMs - 600_000 });
-  const { step, held, plan } = reconcile({ ...failed(60), slots: { 2: { volume } } });
+  const { step, held, plan } = reconcile({ ...failed(60), instances: { 2: { volume } } });
   assert.deepEqual([step, held], ['EvictPod db-2', 'old']);
   assert.match(plan.reason, /the volume was expanded/);
 });
 
 test('a rollout includes a surplus voter whose successor lacks capacity', () => {
   const peers = [1, 2, 4].map((id) => peerOf(id));
-  const serving = (ordinal: number): Slot =>
-    slotOf(ordinal, {
+  const serving = (ordinal: number): ObservedInstance =>
+    instanceOf(ordinal, {
       pod: pod(ordinal, 'old', 9000),
-      report: { kind: 'Answered', status: reportedStatusOf(ordinal, { peers, last_index: 9 }) },
+      report: { kind: 'Responded', status: reportedStatusOf(ordinal, { peers, last_index: 9 }) },
     });
   const volume = volumeOf(2, { clusterId: null, memberId: null, incarnation: null });
-  const slots = [serving(0), serving(1), slotOf(2, { ...down(2, 'old', 400, unschedulable), volume }), serving(3)];
+  const instances = [
+    serving(0),
+    serving(1),
+    instanceOf(2, { ...down(2, 'old', 400, unschedulable), volume }),
+    serving(3),
+  ];
   const configuration = { ...configurationOf(3), members: [0, 1, 3].map((ordinal) => memberOf(ordinal)) };
-  const scaleIn = { status: { members: [] }, set: { replicas: 4, ...holdingNew }, observed: { slots, configuration } };
+  const scaleIn = {
+    status: { members: [] },
+    set: { replicas: 4, ...holdingNew },
+    observed: { instances, configuration },
+  };
   assert.equal(reconcile({ ...scaleIn, set: { replicas: 4 } }).step, 'TrialStarted db-3');
   assert.equal(reconcile({ ...scaleIn, rollout: { trial: { ...trial, member: 'db-3' } } }).step, 'EvictPod db-3');
 });
@@ -481,12 +523,12 @@ const expired = {
   report: { kind: 'Unreachable', error: 'certificate has expired', tlsFailure: 'Certificate' },
 } as const;
 
-/** Reconciles during a repair of five voters that serve with an expired client certificate, except for `slots`. */
-function repairFive(slots: Situation['slots'], { rollout, observed }: Situation = {}) {
+/** Reconciles during a repair of five voters that serve with an expired client certificate, except for `instances`. */
+function repairFive(instances: Situation['instances'], { rollout, observed }: Situation = {}) {
   const repairing = [0, 1, 2, 3, 4].map((ordinal) => `db-${ordinal}`);
   return reconcile({
     voters: 5,
-    slots: { ...Object.fromEntries(repairing.map((_, ordinal) => [ordinal, expired])), ...slots },
+    instances: { ...Object.fromEntries(repairing.map((_, ordinal) => [ordinal, expired])), ...instances },
     rollout: { ...rollout, trial: { repairing, since: ago(60) } },
     set: holdingNew,
     observed: { configuration: null, ...observed },
@@ -508,7 +550,7 @@ test('a repair stops no serving member while its first pod is starting or failin
 test('a failing repair of one of two voters spares the other, which has become unready without its quorum', () => {
   const { step, held } = reconcile({
     voters: 2,
-    slots: [down(0, 'now', 20, crashing), { ...down(1, 'old', 400), ...expired }],
+    instances: [down(0, 'now', 20, crashing), { ...down(1, 'old', 400), ...expired }],
     rollout: { trial: { repairing: ['db-0', 'db-1'], since: ago(60) } },
     set: holdingNew,
     observed: { configuration: null },
@@ -518,8 +560,8 @@ test('a failing repair of one of two voters spares the other, which has become u
 
 test('a retried repair begins with a member that has a certificate error, even if it is unready', () => {
   const failedRepair = { failures: 1, retryAt: ago(0), message: 'EIO' };
-  const slots = [down(0, 'old', 400, crashing), { ...down(1, 'old', 400), ...expired }];
-  assert.equal(repairFive(slots, { rollout: { failedRepair } }).step, 'DeletePod db-1');
+  const instances = [down(0, 'old', 400, crashing), { ...down(1, 'old', 400), ...expired }];
+  assert.equal(repairFive(instances, { rollout: { failedRepair } }).step, 'DeletePod db-1');
 });
 
 test('a failed repair of serving members continues the delays of the failed trials', () => {
@@ -539,7 +581,7 @@ test('a member that fails with every template does not keep a repair from the ot
 });
 
 test('a repair does not retry a failed template on the only voter while it serves', () => {
-  const single = { voters: 1, slots: [expired], observed: { configuration: null } };
+  const single = { voters: 1, instances: [expired], observed: { configuration: null } };
   assert.equal(reconcile(single).step, 'RepairStarted db-0');
   const { step, status } = reconcile({ ...single, ...failed(-9000) });
   assert.equal(step, 'Wait');
@@ -548,16 +590,16 @@ test('a repair does not retry a failed template on the only voter while it serve
 
 test('with one or two serving voters, only an edit repeats a failed repair', () => {
   for (const voters of [1, 2]) {
-    const serving = { voters, slots: [expired, expired], observed: { configuration: null } };
-    const failRepair = (slots: Partial<Slot>[]): Situation => {
-      const rollout = reconcile({ ...serving, slots }).status.rollout!;
+    const serving = { voters, instances: [expired, expired], observed: { configuration: null } };
+    const failRepair = (instances: Partial<ObservedInstance>[]): Situation => {
+      const rollout = reconcile({ ...serving, instances }).status.rollout!;
       const exits = down(0, 'now', 30, { exitMessage: 'exec format error' });
-      const { failedRepair } = reconcile({ ...serving, rollout, slots: [exits, expired] }).status.rollout!;
+      const { failedRepair } = reconcile({ ...serving, rollout, instances: [exits, expired] }).status.rollout!;
       return { ...serving, rollout: { failedRepair: { ...failedRepair!, retryAt: ago(0) } } };
     };
     const wereDown = failRepair([down(0, 'old', 400, crashing), down(1, 'old', 400, crashing)]);
     assert.match(reconcile(wereDown).step, /^RepairStarted db-0/);
-    const halted = failRepair(serving.slots);
+    const halted = failRepair(serving.instances);
     const { step, plan } = reconcile(halted);
     assert.equal(step, 'Wait');
     assert.match(plan.blockers.join(), /exec format error.*change spec\.restartedAt/);
@@ -568,16 +610,16 @@ test('with one or two serving voters, only an edit repeats a failed repair', () 
 test('Degraded names the rejected pod of a test, a trial or a repair', () => {
   const warning = 'pods "db-2" is forbidden: maximum memory usage per Container is 1Gi';
   const refused = { 2: { pod: null, report: null, warning: warnRefused(warning) } };
-  const afterTrial = reconcile({ slots: refused, rollout: { trial }, set: holdingNew }).status;
+  const afterTrial = reconcile({ instances: refused, rollout: { trial }, set: holdingNew }).status;
   const afterRepair = reconcile({
-    slots: refused,
+    instances: refused,
     rollout: { trial: { repairing: ['db-2'], since: ago(900) } },
   }).status;
   const templateTest = { kind: 'Failing', reason: 'PodRefused', message: warning } as const;
   for (const { conditions } of [
     afterTrial,
     reconcile({ rollout: afterTrial.rollout!, status: { failedTemplate: afterTrial.failedTemplate } }).status,
-    reconcile({ rollout: afterRepair.rollout!, slots: { 2: down(2, 'old', 20, crashing) } }).status,
+    reconcile({ rollout: afterRepair.rollout!, instances: { 2: down(2, 'old', 20, crashing) } }).status,
     reconcile({ voters: 1, rollout: { testingSince: ago(60) }, observed: { templateTest } }).status,
   ]) {
     const { message } = conditions!.find(({ type }) => type === 'Degraded')!;
@@ -586,10 +628,14 @@ test('Degraded names the rejected pod of a test, a trial or a repair', () => {
 });
 
 /** db-2 has been unready for hours, and the leader reports this progress for it. */
-function lagging(templateHash: string, progress: Partial<ReturnType<typeof peerOf>>, slot: Partial<Slot> = {}) {
+function lagging(
+  templateHash: string,
+  progress: Partial<ReturnType<typeof peerOf>>,
+  instance: Partial<ObservedInstance> = {},
+) {
   const peers = [peerOf(2), { ...peerOf(3), ...progress }];
-  const report = { kind: 'Answered', status: reportedStatusOf(0, { peers, last_index: 9 }) } as const;
-  return { 0: { report }, 2: { pod: pod(2, templateHash, 9000, { isReady: false }), ...slot } };
+  const report = { kind: 'Responded', status: reportedStatusOf(0, { peers, last_index: 9 }) } as const;
+  return { 0: { report }, 2: { pod: pod(2, templateHash, 9000, { isReady: false }), ...instance } };
 }
 
 const withoutFallback = { set: { ...holdingNew, proven: { hash: 'now', format: 1 } } };
@@ -604,21 +650,21 @@ const lagCases: readonly (readonly [step: string, templateHash: string, situatio
 test('a member that receives a snapshot is neither restarted nor counted against the template', () => {
   const timingOut = { report: { kind: 'Unreachable', error: 'timeout' } } as const;
   for (const [step, hash, situation] of lagCases) {
-    for (const slot of [{}, timingOut]) {
-      const receiving = reconcile({ ...situation, slots: lagging(hash, { state: 'Snapshot' }, slot) });
+    for (const instance of [{}, timingOut]) {
+      const receiving = reconcile({ ...situation, instances: lagging(hash, { state: 'Snapshot' }, instance) });
       assert.equal(receiving.step, 'Wait');
       assert.deepEqual(receiving.status.failedTemplate, situation.status?.failedTemplate);
     }
     const unheard = lagging(hash, { state: 'Snapshot', last_contact_ms: 60_000 });
-    assert.equal(reconcile({ ...situation, slots: unheard }).step, step);
+    assert.equal(reconcile({ ...situation, instances: unheard }).step, step);
   }
 });
 
 test('a snapshot transfer holds a rollout for at most six hours', () => {
   for (const [step, hash, situation] of lagCases) {
     const after = (seconds: number) => {
-      const slots = lagging(hash, { state: 'Snapshot' }, { pod: pod(2, hash, seconds, { isReady: false }) });
-      return reconcile({ ...situation, slots }).step;
+      const instances = lagging(hash, { state: 'Snapshot' }, { pod: pod(2, hash, seconds, { isReady: false }) });
+      return reconcile({ ...situation, instances }).step;
     };
     assert.equal(after(21_599), 'Wait');
     assert.equal(after(21_600), step);
@@ -627,11 +673,11 @@ test('a snapshot transfer holds a rollout for at most six hours', () => {
 
 test('the time to catch up counts from the end of a snapshot transfer', () => {
   for (const [step, hash, situation] of lagCases) {
-    const { members } = reconcile({ ...situation, slots: lagging(hash, { state: 'Snapshot' }) }).status;
+    const { members } = reconcile({ ...situation, instances: lagging(hash, { state: 'Snapshot' }) }).status;
     const after = (seconds: number, state: 'Probe' | 'Snapshot') =>
       reconcile({
         ...situation,
-        slots: lagging(hash, { state }),
+        instances: lagging(hash, { state }),
         status: { ...situation.status, members },
         observed: { nowMs: startMs + seconds * 1000 },
       });
@@ -648,7 +694,7 @@ const isStalled = ({ conditions }: RaftClusterStatus) =>
 
 test('a raised request gets ten minutes for a node, which never double, and then fails persistently', () => {
   const after = (seconds: number, failures = 0) =>
-    reconcile({ ...raised, rollout: { trial, failures }, slots: { 2: down(2, 'now', seconds, unschedulable) } });
+    reconcile({ ...raised, rollout: { trial, failures }, instances: { 2: down(2, 'now', seconds, unschedulable) } });
   assert.equal(after(599).step, 'Wait');
   assert.equal(after(599).status.failedTemplate, undefined);
   assert.equal(after(600).step, 'TrialFailed db-2');
@@ -659,9 +705,9 @@ test('a raised request gets ten minutes for a node, which never double, and then
 test('no other unschedulable pod gets ten minutes, and a second failure ends the wait', () => {
   const crowded = { ...unschedulable, unschedulable: { causes: ['AntiAffinity'], message: '' } } as const;
   for (const situation of [
-    { rollout: { trial }, slots: { 2: down(2, 'now', 30, unschedulable) } },
-    { ...raised, slots: { 2: down(2, 'now', 30, crowded) } },
-    { ...raised, slots: { 1: down(1, 'old', 1), 2: down(2, 'now', 1, unschedulable) } },
+    { rollout: { trial }, instances: { 2: down(2, 'now', 30, unschedulable) } },
+    { ...raised, instances: { 2: down(2, 'now', 30, crowded) } },
+    { ...raised, instances: { 1: down(1, 'old', 1), 2: down(2, 'now', 1, unschedulable) } },
   ])
     assert.partialDeepStrictEqual(reconcile(situation), {
       step: 'TrialFailed db-2',
@@ -691,20 +737,20 @@ test('the only voter keeps serving if no node ever suits the pod, although one w
 
 test('a member that is starting or exiting has not lost its data', () => {
   for (const reason of ['Starting', 'Stopped'] as const) {
-    const parked = (ordinal: number, hash: string): Partial<Slot> => ({
+    const parked = (ordinal: number, hash: string): Partial<ObservedInstance> => ({
       ...down(ordinal, hash, 1),
-      report: { kind: 'Answered', status: reportedStatusOf(ordinal, { state: 'Parked', reason }) },
+      report: { kind: 'Responded', status: reportedStatusOf(ordinal, { state: 'Parked', reason }) },
     });
-    assert.equal(reconcile({ rollout: { trial }, slots: { 2: parked(2, 'now') } }).step, 'Wait');
+    assert.equal(reconcile({ rollout: { trial }, instances: { 2: parked(2, 'now') } }).step, 'Wait');
     const members = [0, 1, 2].map((n) => ({
       name: `db-${n}`,
       incarnation: `i${n}`,
       role: 'Follower' as const,
       ready: false,
     }));
-    const slots = { 1: parked(1, 'old'), 2: parked(2, 'old') };
+    const instances = { 1: parked(1, 'old'), 2: parked(2, 'old') };
     const after = (seconds: number) =>
-      reconcile({ slots, status: { members }, observed: { configuration: null, nowMs: startMs + seconds * 1000 } })
+      reconcile({ instances, status: { members }, observed: { configuration: null, nowMs: startMs + seconds * 1000 } })
         .step;
     assert.deepEqual([after(0), after(300)], ['Wait', 'QuorumLost db']);
   }
@@ -713,8 +759,8 @@ test('a member that is starting or exiting has not lost its data', () => {
 test("the test Job is not confined to a local disk's node, where it may not fit beside the voter", () => {
   const affinity = { nodeSelectorTerms: [] };
   const isConfined = (disk: Disk): boolean => {
-    const slots = { 0: { volume: volumeOf(0, { disk }) } };
-    const { desired } = reconcile({ ...raised, voters: 1, rollout: { testingSince: ago(1) }, slots });
+    const instances = { 0: { volume: volumeOf(0, { disk }) } };
+    const { desired } = reconcile({ ...raised, voters: 1, rollout: { testingSince: ago(1) }, instances });
     return JSON.stringify(desired).includes('nodeSelectorTerms');
   };
   const local = { kind: 'InNode', node: 'node-0', isNodeGone: false, affinity } as const;
@@ -725,12 +771,12 @@ test("the test Job is not confined to a local disk's node, where it may not fit 
 test('a scale-down during a wait for capacity costs no quorum', () => {
   for (const replicas of [1, 2]) {
     const scaleDown = (waiting: number) => {
-      const slots = ledSlots(
+      const instances = ledInstances(
         [waiting, down(waiting, 'now', 599, unschedulable)],
-        ...[0, 1, 2].map((n): [number, Partial<Slot>] => [n, { pod: pod(n, 'old', 9000) }]),
+        ...[0, 1, 2].map((n): [number, Partial<ObservedInstance>] => [n, { pod: pod(n, 'old', 9000) }]),
       );
       const rollout = { trial: { ...trial, member: `db-${waiting}` } };
-      return reconcile({ spec: { replicas }, set: { ...raised.set, replicas: 3 }, rollout, observed: { slots } });
+      return reconcile({ spec: { replicas }, set: { ...raised.set, replicas: 3 }, rollout, observed: { instances } });
     };
     assert.equal(scaleDown(2).step, 'TrialFailed db-2', 'the remaining voters do not try the request');
     const { action, plan } = scaleDown(replicas - 1);
@@ -741,14 +787,14 @@ test('a scale-down during a wait for capacity costs no quorum', () => {
 
 test('a trial that has not evicted its member yields to the resize that a new member needs', () => {
   const { cluster_id: _, member_id: __, ...status } = reportedStatusOf(3, { state: 'Parked', reason: 'NoData' });
-  const report = { kind: 'Answered', status } as const;
+  const report = { kind: 'Responded', status } as const;
   const resizing = { canExpand: true, capacityBytes: 1, resizePendingSinceMs: startMs - 600_000 };
   const volume = volumeOf(3, { clusterId: null, memberId: null, ...resizing });
-  const situation = { spec: { replicas: 4 }, slots: { 3: { report, volume } } };
+  const situation = { spec: { replicas: 4 }, instances: { 3: { report, volume } } };
   assert.equal(reconcile({ ...situation, rollout: { trial }, set: holdingNew }).step, 'TrialInterrupted db');
   assert.equal(reconcile(situation).step, 'DeletePod db-3');
-  const slots = { ...situation.slots, 2: { pod: pod(2, 'old', 9000, { deletionDueMs: startMs }) } };
-  assert.equal(reconcile({ ...situation, slots, rollout: { trial }, set: holdingNew }).step, 'Wait');
+  const instances = { ...situation.instances, 2: { pod: pod(2, 'old', 9000, { deletionDueMs: startMs }) } };
+  assert.equal(reconcile({ ...situation, instances, rollout: { trial }, set: holdingNew }).step, 'Wait');
 });
 
 test("a trial continues while a new member's volume resizes online, or after that pod has restarted", () => {
@@ -759,9 +805,9 @@ test("a trial continues while a new member's volume resizes online, or after tha
   ] as const) {
     const resizing = { canExpand: true, capacityBytes: 1, resizePendingSinceMs: startMs - resizeSeconds * 1000 };
     const volume = volumeOf(3, { clusterId: null, memberId: null, ...resizing });
-    const slots = { 3: { pod: pod(3, 'old', podSeconds), report: { kind: 'Answered', status }, volume } } as const;
+    const instances = { 3: { pod: pod(3, 'old', podSeconds), report: { kind: 'Responded', status }, volume } } as const;
     assert.equal(
-      reconcile({ spec: { replicas: 4 }, slots, rollout: { trial }, set: holdingNew }).step,
+      reconcile({ spec: { replicas: 4 }, instances, rollout: { trial }, set: holdingNew }).step,
       'EvictPod db-2',
     );
   }
@@ -770,7 +816,7 @@ test("a trial continues while a new member's volume resizes online, or after tha
 test('a repair fails if its template leaves an additional pod without capacity, so that it does not repeat at once', () => {
   const { step } = reconcile({
     spec: { replicas: 4 },
-    slots: { 3: down(3, 'now', 20, unschedulable) },
+    instances: { 3: down(3, 'now', 20, unschedulable) },
     rollout: { trial: { repairing: ['db-3'], since: ago(60) } },
     set: holdingNew,
   });
@@ -778,9 +824,11 @@ test('a repair fails if its template leaves an additional pod without capacity, 
 });
 
 test('a rejection of the pod counts against the new template only from the start of the trial', () => {
-  const slots = { 2: { pod: null, report: null, warning: warnRefused('pods "db-2" is forbidden: exceeded quota') } };
+  const instances = {
+    2: { pod: null, report: null, warning: warnRefused('pods "db-2" is forbidden: exceeded quota') },
+  };
   const failuresAfter = (seconds: number) =>
-    reconcile({ slots, rollout: { trial: { ...trial, since: ago(seconds) } }, set: holdingNew }).status.rollout
+    reconcile({ instances, rollout: { trial: { ...trial, since: ago(seconds) } }, set: holdingNew }).status.rollout
       ?.failures;
   assert.deepEqual([failuresAfter(1), failuresAfter(900)], [undefined, 1]);
 });

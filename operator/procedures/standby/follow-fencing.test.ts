@@ -27,11 +27,11 @@ type Facts = { replication?: ApiReplication; followerExit?: FollowerExit; hasSou
 function recordOf(follow: NonNullable<RaftClusterStatus['follow']>, facts: Facts = {}) {
   const { replication = failedOver, followerExit, hasSource = true } = facts;
   const observed = settledOf(hasSource ? spec : {}, { follow });
-  const slots = observed.slots.map((slot, ordinal) => ({
-    ...slot,
-    report: { kind: 'Answered' as const, status: reportedStatusOf(ordinal, { revision: 9, replication }) },
+  const instances = observed.instances.map((instance, ordinal) => ({
+    ...instance,
+    report: { kind: 'Responded' as const, status: reportedStatusOf(ordinal, { revision: 9, replication }) },
   }));
-  const { action } = decide(viewOf({ ...observed, slots, followerExit }));
+  const { action } = decide(viewOf({ ...observed, instances, followerExit }));
   return action?.kind === 'Record' ? [action.event.reason, action.status.follow] : null;
 }
 

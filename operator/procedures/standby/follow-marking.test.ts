@@ -17,11 +17,11 @@ function decideFor(
 ) {
   const spec = mode === null ? {} : { bootstrap: { follow: { endpoints: ['http://old:2379'], mode } } };
   const observed = settledOf(spec, { follow });
-  const slots = observed.slots.map((slot, ordinal) => ({
-    ...slot,
-    report: { kind: 'Answered' as const, status: reportedStatusOf(ordinal, { revision: 9 }) },
+  const instances = observed.instances.map((instance, ordinal) => ({
+    ...instance,
+    report: { kind: 'Responded' as const, status: reportedStatusOf(ordinal, { revision: 9 }) },
   }));
-  return decide(viewOf({ ...observed, slots, isSourceMarked }));
+  return decide(viewOf({ ...observed, instances, isSourceMarked }));
 }
 
 test('a switchover is recorded at once, with a deadline for marking the source', () => {

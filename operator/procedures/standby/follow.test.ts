@@ -27,11 +27,11 @@ function look(
 ) {
   const bootstrap = follow === null ? {} : { bootstrap: { follow: { endpoints, ...follow } } };
   const observed = settledOf({ ...spec, ...bootstrap }, status);
-  const slots = observed.slots.map((slot, ordinal) => ({
-    ...slot,
-    report: { kind: 'Answered' as const, status: reportedStatusOf(ordinal, reported) },
+  const instances = observed.instances.map((instance, ordinal) => ({
+    ...instance,
+    report: { kind: 'Responded' as const, status: reportedStatusOf(ordinal, reported) },
   }));
-  const view = viewOf({ ...observed, slots });
+  const view = viewOf({ ...observed, instances });
   const decision = decide(view);
   const pods = childObjects(observed.cluster, decision.desired, nothingLive).flatMap(({ kind, object }) =>
     kind.kind === 'Deployment' ? ((object as Deployment).spec?.template.spec ?? []) : [],

@@ -5,25 +5,27 @@ import type { RaftClusterSpecInput, RaftClusterStatus } from '../../api/types.ts
 import { decide } from '../../decide/decide.ts';
 import {
   configurationOf,
-  ledSlots,
+  ledInstances,
   podOf,
   reportedStatusOf,
   settledOf,
   startMs,
   volumeOf,
 } from '../../observe/testing/healthy.ts';
-import type { PodView, Slot, VolumeView } from '../../observe/types.ts';
+import type { ObservedInstance, PodView, VolumeView } from '../../observe/types.ts';
 import { statusOf } from '../../status/status-of.ts';
 import { type ClusterView, viewOf } from '../../view/cluster-view.ts';
 
 const gibibytes = (count: number): number => count * 2 ** 30;
 
 function decideOf(size: string, volume: Partial<VolumeView>, pod: Partial<PodView> = { createdMs: 0 }) {
-  const slots = ledSlots([1, { volume: volumeOf(1, volume), pod: podOf(1, pod) }]);
-  const others = slots.map((slot) =>
-    slot.ordinal === 1 ? slot : { ...slot, volume: volumeOf(slot.ordinal, { requestedBytes: gibibytes(10) }) },
+  const instances = ledInstances([1, { volume: volumeOf(1, volume), pod: podOf(1, pod) }]);
+  const others = instances.map((instance) =>
+    instance.ordinal === 1
+      ? instance
+      : { ...instance, volume: volumeOf(instance.ordinal, { requestedBytes: gibibytes(10) }) },
   );
-  return decide(viewOf(settledOf({ storage: { size } }, {}, { slots: others })));
+  return decide(viewOf(settledOf({ storage: { size } }, {}, { instances: others })));
 }
 
 test('a failed expansion is lowered to the desired size, but never below the capacity', () => {
@@ -65,14 +67,18 @@ function filling(
   { spec = growing, status = {}, volumes = {} }: Filling = {},
 ): ClusterView {
   const sizes = { requestedBytes: gibibytes(4), capacityBytes: gibibytes(4), ...volumes };
-  const slots = ledSlots().map((slot): Slot => {
-    const { ordinal, report } = slot;
+  const instances = ledInstances().map((instance): ObservedInstance => {
+    const { ordinal, report } = instance;
     const free = ordinal === 1 ? freeGibibytes : 2;
     const disk = free === null ? {} : { disk_free_bytes: gibibytes(free), disk_size_bytes: gibibytes(4) };
-    assert.ok(report?.kind === 'Answered');
-    return { ...slot, volume: volumeOf(ordinal, sizes), report: { ...report, status: { ...report.status, ...disk } } };
+    assert.ok(report?.kind === 'Responded');
+    return {
+      ...instance,
+      volume: volumeOf(ordinal, sizes),
+      report: { ...report, status: { ...report.status, ...disk } },
+    };
   });
-  return viewOf(settledOf(spec, status, { slots }));
+  return viewOf(settledOf(spec, status, { instances }));
 }
 
 function chosenSize(view: ClusterView): string | undefined {
@@ -168,12 +174,16 @@ function joining(volume: Partial<VolumeView>) {
     member_id: __,
     ...known
   } = reportedStatusOf(2, { incarnation, state: 'Parked', reason: 'NoData' });
-  const slots = ledSlots([2, { volume: empty, report: { kind: 'Answered', status: known } }]).map((slot) =>
-    slot.ordinal === 2
-      ? slot
-      : { ...slot, volume: volumeOf(slot.ordinal, { requestedBytes: gibibytes(9), capacityBytes: gibibytes(9) }) },
+  const instances = ledInstances([2, { volume: empty, report: { kind: 'Responded', status: known } }]).map(
+    (instance) =>
+      instance.ordinal === 2
+        ? instance
+        : {
+            ...instance,
+            volume: volumeOf(instance.ordinal, { requestedBytes: gibibytes(9), capacityBytes: gibibytes(9) }),
+          },
   );
-  return decide(viewOf(settledOf({ storage: { size: '4Gi' } }, {}, { slots, configuration: configurationOf(2) })));
+  return decide(viewOf(settledOf({ storage: { size: '4Gi' } }, {}, { instances, configuration: configurationOf(2) })));
 }
 
 test('a new member joins after its volume has expanded to the size of the others', () => {

@@ -6,7 +6,7 @@ import { annotations, labels } from '../../api/names.ts';
 import type { RaftClusterSpecInput } from '../../api/types.ts';
 import { decide } from '../../decide/decide.ts';
 import { volumeView } from '../../observe/members/volume-view.ts';
-import { clusterOf, ledSlots, settledOf, startMs, volumeOf } from '../../observe/testing/healthy.ts';
+import { clusterOf, ledInstances, settledOf, startMs, volumeOf } from '../../observe/testing/healthy.ts';
 import type { Observed, VolumeView } from '../../observe/types.ts';
 import { statusOf } from '../../status/status-of.ts';
 import { viewOf } from '../../view/cluster-view.ts';
@@ -20,14 +20,14 @@ type Scene = { readonly spec?: RaftClusterSpecInput; readonly report?: Partial<A
 
 /** Reconciles a cluster at revision 7 whose second claim has these fields. */
 function reconcile(volume: Partial<VolumeView>, { spec = {}, report = {}, ...observed }: Scene = {}) {
-  const slots = ledSlots([1, { volume: volumeOf(1, volume) }]).map((slot) => {
-    assert.ok(slot.report?.kind === 'Answered');
+  const instances = ledInstances([1, { volume: volumeOf(1, volume) }]).map((instance) => {
+    assert.ok(instance.report?.kind === 'Responded');
     return {
-      ...slot,
-      report: { ...slot.report, status: { ...slot.report.status, revision: 7, format: 8, ...report } },
+      ...instance,
+      report: { ...instance.report, status: { ...instance.report.status, revision: 7, format: 8, ...report } },
     };
   });
-  const view = viewOf(settledOf(spec, {}, { slots, ...observed }));
+  const view = viewOf(settledOf(spec, {}, { instances, ...observed }));
   const decision = decide(view);
   const { conditions, originalClaims } = statusOf(view, decision, view.status);
   return { action: decision.action, ready: conditions!.find(({ type }) => type === 'Ready')!, originalClaims };

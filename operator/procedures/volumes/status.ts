@@ -4,7 +4,7 @@ import { isLeaving } from '../../api/deletion.ts';
 import { bytesText, quantityValue } from '../../api/quantity.ts';
 import { listed, verb, wholeSentence } from '../../api/sentence.ts';
 import type { RaftCluster } from '../../api/types.ts';
-import type { Slot } from '../../observe/types.ts';
+import type { ObservedInstance } from '../../observe/types.ts';
 import { deletedClaimAdvice, endangeredData } from '../../view/last-copy.ts';
 import { storageClassProblem } from '../../view/pod-diagnosis.ts';
 import { blockerText } from '../../view/refused-writes.ts';
@@ -14,13 +14,13 @@ import { mayReuseRevisions } from './restored-volumes.ts';
 import { hasOtherClass, listSetsWithOtherClass } from './storage-class.ts';
 import { growthOf, isTooSmallToJoin, wantedSize, wantedSizeIn } from './volume-size.ts';
 
-export const storageReady: Finder = ({ view, cluster, observed, wantedSlots }) => {
+export const storageReady: Finder = ({ view, cluster, observed, wantedInstances }) => {
   const size = wantedSize(cluster);
   const wanted = quantityValue(size) ?? 0;
   const field = size === cluster.spec.storage.size ? 'storage.size' : 'storage.growTo';
-  const slots = cluster.spec.replicas === 0 ? observed.slots : wantedSlots;
-  const volumesWhere = (holds: (volume: NonNullable<Slot['volume']>) => boolean): readonly string[] =>
-    slots.flatMap(({ volume }) => (volume !== null && holds(volume) ? [volume.name] : []));
+  const instances = cluster.spec.replicas === 0 ? observed.instances : wantedInstances;
+  const volumesWhere = (holds: (volume: NonNullable<ObservedInstance['volume']>) => boolean): readonly string[] =>
+    instances.flatMap(({ volume }) => (volume !== null && holds(volume) ? [volume.name] : []));
 
   const lost = volumesWhere(({ phase }) => phase === 'Lost');
   if (lost.length > 0) {
@@ -34,11 +34,11 @@ export const storageReady: Finder = ({ view, cluster, observed, wantedSlots }) =
   }
   const pending = volumesWhere(({ phase }) => phase === 'Pending');
   if (pending.length > 0) {
-    const [cause] = slots.flatMap(({ volume }) => storageClassProblem(volume) ?? []);
+    const [cause] = instances.flatMap(({ volume }) => storageClassProblem(volume) ?? []);
     const waiting = `${listed(pending)} ${verb(pending, 'is', 'are')} waiting for a PersistentVolume.`;
     return no('VolumePending', cause === undefined ? waiting : `${waiting} ${wholeSentence(cause)}`);
   }
-  const full = slots.filter(({ report }) => report?.kind === 'Answered' && report.status.no_space === true);
+  const full = instances.filter(({ report }) => report?.kind === 'Responded' && report.status.no_space === true);
   if (full.length > 0) {
     const names = full.map(({ name }) => name);
     return no(
@@ -48,7 +48,7 @@ export const storageReady: Finder = ({ view, cluster, observed, wantedSlots }) =
     );
   }
   const stuck = volumesWhere(({ canExpand, requestedBytes }) => !canExpand && requestedBytes < wanted);
-  const other = slots.find(({ volume }) => volume !== null && hasOtherClass(cluster, volume))?.volume ?? null;
+  const other = instances.find(({ volume }) => volume !== null && hasOtherClass(cluster, volume))?.volume ?? null;
   if (stuck.length > 0) {
     const alternative = other === null ? '' : ` ${adviseMove(cluster)}`;
     return no(
@@ -97,7 +97,7 @@ export const storageReady: Finder = ({ view, cluster, observed, wantedSlots }) =
     // The condition stays True during an automatic expansion, which can take hours in a cloud and blocks nothing.
     return isBelowSpec ? no('Growing', message) : yes('Growing', message);
   }
-  if (slots.every(({ volume }) => volume === null)) return unknown('NoVolumes', 'There are no volumes yet.');
+  if (instances.every(({ volume }) => volume === null)) return unknown('NoVolumes', 'There are no volumes yet.');
   const wantedClass = cluster.spec.storage.storageClassName;
   // With an empty class, users bind their own volumes, which may have any class. That must not raise an alert.
   if (other !== null && wantedClass !== '') {
@@ -117,7 +117,7 @@ export const storageReady: Finder = ({ view, cluster, observed, wantedSlots }) =
     const advice = 'to cancel it, set storage.size slightly above the current capacity';
     return yes('GrowthHeldUp', `Kubernetes keeps retrying the failed expansion of ${listed(retried)}: ${advice}.`);
   }
-  const leastBytes = Math.min(...slots.flatMap(({ volume }) => volume?.requestedBytes ?? []));
+  const leastBytes = Math.min(...instances.flatMap(({ volume }) => volume?.requestedBytes ?? []));
   const surplus = `${bytesText(leastBytes)}, which is more than ${field} (${size}): volumes never shrink`;
   return yes('Bound', `All volumes are bound and have ${leastBytes > wanted ? surplus : 'the requested size'}.`);
 };

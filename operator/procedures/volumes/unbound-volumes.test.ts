@@ -5,7 +5,7 @@ import { finalizer } from '../../api/types.ts';
 import { decide } from '../../decide/decide.ts';
 import { volumeView } from '../../observe/members/volume-view.ts';
 import { classifyUnschedulable } from '../../observe/pods/pod-causes.ts';
-import { clusterOf, observedOf, podOf, slotOf, votersSet } from '../../observe/testing/healthy.ts';
+import { clusterOf, instanceOf, observedOf, podOf, votersSet } from '../../observe/testing/healthy.ts';
 import type { SetView } from '../../observe/types.ts';
 import { viewOf } from '../../view/cluster-view.ts';
 
@@ -33,8 +33,8 @@ function decideWith({ marks, spec, status }: Claim, set: Partial<SetView> = {}) 
     unschedulable: classifyUnschedulable('unbound claims'),
   });
   const sets = { Voters: { ...votersSet, replicas: 1, ...set }, Readers: null };
-  const slots = [slotOf(0, { pod, volume, report: null })];
-  return decide(viewOf(observedOf({ cluster, configuration: null, sets, slots })));
+  const instances = [instanceOf(0, { pod, volume, report: null })];
+  return decide(viewOf(observedOf({ cluster, configuration: null, sets, instances })));
 }
 
 test("an earlier RaftCluster's claim that was never bound is deleted", () => {

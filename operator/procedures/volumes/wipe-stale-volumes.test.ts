@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ApiStatus } from '../../../client/api/status.ts';
-import { ledSlots, reportedStatusOf, settledOf, volumeOf, votersSet } from '../../observe/testing/healthy.ts';
+import { ledInstances, reportedStatusOf, settledOf, volumeOf, votersSet } from '../../observe/testing/healthy.ts';
 import type { VolumeView } from '../../observe/types.ts';
 import { isConfigured, viewOf } from '../../view/cluster-view.ts';
 import { wipeStaleVolumes } from './wipe-stale-volumes.ts';
@@ -13,18 +13,18 @@ type Scene = {
   readonly replicas?: number;
 };
 
-/** The third slot has the data of a member that is no longer in the configuration. */
+/** The third instance has the data of a member that is no longer in the configuration. */
 function decideFor({ volume, report, scaleDownPolicy = 'Delete', replicas = 3 }: Scene) {
   const former = { incarnation: 'former' };
-  const slots = ledSlots([
+  const instances = ledInstances([
     2,
     {
       volume: volumeOf(2, { ...former, memberId: 9, ...volume }),
-      report: { kind: 'Answered', status: reportedStatusOf(2, { ...former, state: 'Parked', ...report }) },
+      report: { kind: 'Responded', status: reportedStatusOf(2, { ...former, state: 'Parked', ...report }) },
     },
   ]);
   const sets = { Voters: { ...votersSet, replicas }, Readers: null };
-  const view = viewOf(settledOf({ storage: { scaleDownPolicy } }, {}, { slots, sets }));
+  const view = viewOf(settledOf({ storage: { scaleDownPolicy } }, {}, { instances, sets }));
   assert.ok(isConfigured(view));
   return wipeStaleVolumes(view);
 }

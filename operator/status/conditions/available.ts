@@ -24,12 +24,12 @@ const serving: Finder = (facts) => {
   // After a loss of the status, or a hibernation, the operator may never have reached these voters.
   const presumed = presumeVoters(view);
   const unreachable = presumed.filter(isReadyButUnreachable).map(({ name }) => name);
-  if (unreachable.length >= quorumOf(presumed.length)) return noAnswer(unreachable);
+  if (unreachable.length >= quorumOf(presumed.length)) return noResponse(unreachable);
   const starting = resuming(facts);
   if (starting !== null) return starting;
   if (previous.hasFormed !== true) return no('NotFormed', 'The cluster is not bootstrapped yet.');
   const { names, ready, quorum } = voters;
-  if (names.length > 0 && ready.length >= quorum) return noAnswer(ready);
+  if (names.length > 0 && ready.length >= quorum) return noResponse(ready);
   const unavailable = names.filter((name) => members.some((member) => member.name === name && !member.ready));
   const who =
     unavailable.length === 0 ? 'too few respond' : `${listed(unavailable)} ${verb(unavailable, 'is', 'are')} not ready`;
@@ -38,6 +38,6 @@ const serving: Finder = (facts) => {
   return no('NoQuorum', `Quorum requires ${quorum} of ${names.length} voters, but ${who}.${why}`);
 };
 
-function noAnswer(names: readonly string[]): Finding {
+function noResponse(names: readonly string[]): Finding {
   return unknown('NoAnswer', `${listed(names)} ${verb(names, 'is', 'are')} ready but did not respond to the operator.`);
 }

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import {
   configurationOf,
   decisionOf,
-  ledSlots,
+  ledInstances,
   podOf,
   settledOf,
   startMs,
@@ -16,9 +16,9 @@ import { statusOf } from '../status-of.ts';
 /** The member db-2 is removed, and its new pod is a minute old. */
 function findMessage(change: Partial<PodView>, phase: VolumeView['phase'], replacedMs = startMs - 70_000): string {
   const pod = podOf(2, { phase: 'Pending', isReady: false, createdMs: startMs - 60_000, ...change });
-  const slots = ledSlots([2, { pod, volume: volumeOf(2, { phase }), report: null }]);
+  const instances = ledInstances([2, { pod, volume: volumeOf(2, { phase }), report: null }]);
   const replacements = [{ name: 'db-2', at: isoTime(replacedMs) }];
-  const view = viewOf(settledOf({}, { replacements }, { slots, configuration: configurationOf(2) }));
+  const view = viewOf(settledOf({}, { replacements }, { instances, configuration: configurationOf(2) }));
   return statusOf(view, decisionOf(), view.status).conditions!.find(({ type }) => type === 'Degraded')!.message;
 }
 

@@ -5,7 +5,7 @@
 
 import { isOfBudget } from '../../api/refused-write.ts';
 import { listed, verb } from '../../api/sentence.ts';
-import type { Slot } from '../../observe/types.ts';
+import type { ObservedInstance } from '../../observe/types.ts';
 import { type Finder, no, yes } from '../../procedures/finding.ts';
 
 export const disruptionBudget: Finder = ({ observed, cluster, decision, voters }) => {
@@ -34,7 +34,7 @@ export const disruptionBudget: Finder = ({ observed, cluster, decision, voters }
 
 export const drainBlocked: Finder = (facts) => {
   const { observed, voters } = facts;
-  const waiting = observed.slots.filter(waitsToStop);
+  const waiting = observed.instances.filter(waitsToStop);
   if (waiting.length > 0) {
     const names = waiting.map(({ name }) => name);
     return yes(
@@ -44,7 +44,7 @@ export const drainBlocked: Finder = (facts) => {
     );
   }
   const { pdb } = observed;
-  const draining = observed.slots.filter(
+  const draining = observed.instances.filter(
     ({ name, pod }) => pod?.node?.isCordoned === true && pod.deletionDueMs === null && voters.names.includes(name),
   );
   if (pdb === null || pdb.disruptionsAllowed > 0 || draining.length === 0) {
@@ -60,6 +60,6 @@ export const drainBlocked: Finder = (facts) => {
 };
 
 /** Whether the pod is terminating and its preStop hook is delaying shutdown to preserve quorum. */
-function waitsToStop({ pod, report }: Slot): boolean {
-  return pod?.deletionDueMs != null && report?.kind === 'Answered' && report.status.quorum_critical === true;
+function waitsToStop({ pod, report }: ObservedInstance): boolean {
+  return pod?.deletionDueMs != null && report?.kind === 'Responded' && report.status.quorum_critical === true;
 }

@@ -5,7 +5,7 @@ import { decide } from '../../decide/decide.ts';
 import type { Pod } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/types.ts';
 import { podView } from '../../observe/pods/pod-view.ts';
-import { ledSlots, peerOf, podOf, reportedStatusOf, settledOf, startMs } from '../../observe/testing/healthy.ts';
+import { ledInstances, peerOf, podOf, reportedStatusOf, settledOf, startMs } from '../../observe/testing/healthy.ts';
 import type { Observed } from '../../observe/types.ts';
 import { viewOf } from '../../view/cluster-view.ts';
 import { statusOf } from '../status-of.ts';
@@ -38,16 +38,16 @@ test('a limit that a LimitRange gave the pod gets the warning too', () => {
       spec: { containers: [{ name: 'member', resources: { limits: { memory } } }] },
     };
     const memoryLimit = podView(trimPod(pod as unknown as Stored<Pod>), 'NotKnown').memoryLimit!;
-    const slots = ledSlots([1, { pod: podOf(1, { memoryLimit }) }]);
-    return reasonsFor(settledOf({ resources: { requests: { cpu: '100m' } } }, {}, { slots }))[0];
+    const instances = ledInstances([1, { pod: podOf(1, { memoryLimit }) }]);
+    return reasonsFor(settledOf({ resources: { requests: { cpu: '100m' } } }, {}, { instances }))[0];
   };
   assert.equal(withPodLimit('128Mi'), 'LimitTooLow');
   assert.equal(withPodLimit('1Gi'), undefined);
 });
 
 test('an OOM kill is reported after the member is back: for an hour in Degraded, and for a day as a warning', () => {
-  const slots = ledSlots([1, { pod: podOf(1, killedAt(startMs)) }]);
-  const after = (hours: number) => reasonsFor(settledOf({}, {}, { slots, nowMs: startMs + hours * HOUR_MS }));
+  const instances = ledInstances([1, { pod: podOf(1, killedAt(startMs)) }]);
+  const after = (hours: number) => reasonsFor(settledOf({}, {}, { instances, nowMs: startMs + hours * HOUR_MS }));
   assert.deepEqual(after(0.5), ['OOMKilled', 'OOMKilled', 'Healthy']);
   assert.deepEqual(after(23), ['OOMKilled', 'AsExpected', 'Healthy']);
   assert.deepEqual(after(24), [undefined, 'AsExpected', 'Healthy']);
@@ -57,11 +57,11 @@ test('a member that is OOMKilled again and again keeps its volume, and the plan 
   const nowMs = startMs + HOUR_MS;
   const pod = podOf(1, { ...killedAt(nowMs - 60_000), isReady: false, waitingReason: 'CrashLoopBackOff' });
   const leader = reportedStatusOf(0, { peers: [peerOf(3)], last_index: 9 });
-  const slots = ledSlots([0, { report: { kind: 'Answered', status: leader } }], [1, { pod, report: null }]);
+  const instances = ledInstances([0, { report: { kind: 'Responded', status: leader } }], [1, { pod, report: null }]);
   const members = [
     { name: 'db-1', role: 'Follower', ready: false, lostSince: new Date(startMs).toISOString() } as const,
   ];
-  const { action, plan } = decide(viewOf(settledOf({}, { members }, { slots, nowMs })));
+  const { action, plan } = decide(viewOf(settledOf({}, { members }, { instances, nowMs })));
   assert.equal(action, null);
   assert.match(plan.reason, /OOMKilled.*spec\.resources\.limits\.memory/);
 });

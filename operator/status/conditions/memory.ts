@@ -18,8 +18,8 @@ export const memorySufficient: Finder = (facts) =>
  * Reports the members that were OOMKilled in the last `withinMs`. Kubernetes forgets an OOM kill when the pod is
  * replaced, for example after a change of the limit.
  */
-export function oomKills({ observed: { slots, nowMs } }: Facts, withinMs: number): Finding | null {
-  const names = slots
+export function oomKills({ observed: { instances, nowMs } }: Facts, withinMs: number): Finding | null {
+  const names = instances
     .filter(({ pod }) => pod?.oomKilledMs !== undefined && nowMs - pod.oomKilledMs < withinMs)
     .map(({ name }) => name);
   if (names.length === 0) return null;
@@ -30,7 +30,7 @@ export function oomKills({ observed: { slots, nowMs } }: Facts, withinMs: number
 }
 
 function lowLimit({ cluster, observed }: Facts): Finding | null {
-  const ofPods = observed.slots.flatMap(({ pod }) => pod?.memoryLimit ?? []);
+  const ofPods = observed.instances.flatMap(({ pod }) => pod?.memoryLimit ?? []);
   const limits = ofPods.length > 0 ? ofPods : [cluster.spec.resources.limits?.['memory'] ?? ''];
   const limit = limits.find(
     (one) => (quantityValue(String(one)) ?? Number.POSITIVE_INFINITY) < RECOMMENDED_MIB * 2 ** 20,

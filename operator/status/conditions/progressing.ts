@@ -4,7 +4,7 @@ import { wholeSentence } from '../../api/sentence.ts';
 import type { RaftClusterStatus } from '../../api/types.ts';
 import type { Facts } from '../../procedures/facts.ts';
 import { type Finder, no, unknown, yes } from '../../procedures/finding.ts';
-import { isAsleep } from '../../procedures/hibernation/status.ts';
+import { isHibernated } from '../../procedures/hibernation/status.ts';
 import { membersUpToDate } from '../../procedures/rollout/status.ts';
 
 export const progressing: Finder = (facts) => {
@@ -13,7 +13,7 @@ export const progressing: Finder = (facts) => {
   const { spec, metadata } = cluster;
   if (spec.paused) return unknown('Paused', 'Reconciliation is paused.');
   if (plan.action === 'Steady') return yes('Complete', 'The cluster matches its spec.');
-  if (isAsleep(facts)) return yes('Hibernating', 'spec.replicas is 0, and all pods are stopped.');
+  if (isHibernated(facts)) return yes('Hibernating', 'spec.replicas is 0, and all pods are stopped.');
   if (waitsForOthers(facts)) return yes('Waiting', wholeSentence(plan.reason));
   const waited = observed.nowMs - Date.parse(planSince(previous, plan, metadata.generation, observed.nowMs));
   if (waited >= spec.progressDeadlineSeconds * 1000) {

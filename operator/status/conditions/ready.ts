@@ -1,7 +1,7 @@
 import { isHeldBack } from '../../api/deletion.ts';
 import { listed, verb } from '../../api/sentence.ts';
 import { authenticationPending, restrictionRefused } from '../../procedures/access/status.ts';
-import { forming } from '../../procedures/bootstrap/status.ts';
+import { bootstrapping } from '../../procedures/bootstrap/status.ts';
 import { deleting } from '../../procedures/deletion/status.ts';
 import type { Facts } from '../../procedures/facts.ts';
 import { causeOf, type Finder, type Finding, falseOf, no, yes } from '../../procedures/finding.ts';
@@ -25,7 +25,7 @@ export const ready: Finder = (facts) =>
   falseOf(clusterIdConsistent(facts)) ??
   unsupported(facts) ??
   restoringInPlace(facts) ??
-  forming(facts) ??
+  bootstrapping(facts) ??
   recovering(facts) ??
   unavailable(facts) ??
   falseOf(dataConsistent(facts)) ??
@@ -54,8 +54,10 @@ function unavailable(facts: Facts): Finding | null {
 }
 
 function notReady(facts: Facts): Finding | null {
-  const { members, wantedSlots } = facts;
-  const unavailable = members.filter(({ name, ready }) => !ready && wantedSlots.some((slot) => slot.name === name));
+  const { members, wantedInstances } = facts;
+  const unavailable = members.filter(
+    ({ name, ready }) => !ready && wantedInstances.some((instance) => instance.name === name),
+  );
   if (unavailable.length === 0) return null;
   return no(
     'MembersNotReady',

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Condition } from '../../api/types.ts';
 import { decide } from '../../decide/decide.ts';
-import { settledOf, slotOf, startMs } from '../../observe/testing/healthy.ts';
+import { instanceOf, settledOf, startMs } from '../../observe/testing/healthy.ts';
 import { viewOf } from '../../view/cluster-view.ts';
 import { statusOf } from '../status-of.ts';
 
@@ -31,7 +31,10 @@ test('a deleted RaftCluster with deletion protection stays healthy and is Stalle
 
 test('no condition repeats the offer of a recovery once a paused cluster serves again', () => {
   const quorumRecovery = { step: 'Offered' as const, nonce: 'n', survivors: ['db-0'], lost: ['db-1'], since: '' };
-  const unreachable = { configuration: null, slots: [0, 1, 2].map((ordinal) => slotOf(ordinal, { report: null })) };
+  const unreachable = {
+    configuration: null,
+    instances: [0, 1, 2].map((ordinal) => instanceOf(ordinal, { report: null })),
+  };
   for (const change of [{}, unreachable]) {
     const view = viewOf(settledOf({ paused: true }, { quorumRecovery }, change));
     assert.doesNotMatch(JSON.stringify(statusOf(view, decide(view), view.status).conditions), /QuorumLost/);

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { RaftClusterSpecInput } from '../../../operator/api/types.ts';
 import { decide } from '../../../operator/decide/decide.ts';
 import type { Decide } from '../../../operator/decide/testing/model-checker.ts';
-import type { Observed, Slot } from '../../../operator/observe/types.ts';
+import type { Observed, ObservedInstance } from '../../../operator/observe/types.ts';
 import type { Action } from '../../../operator/plan/actions.ts';
 import { Reconciler } from '../../../operator/reconcile/reconciler.ts';
 import { instanceNamed, viewOf } from '../../../operator/view/cluster-view.ts';
@@ -225,10 +225,10 @@ const FOLLOWER = `${NAME}-2`;
 const deletable = { claimDeletions: [{ name: `data-${FOLLOWER}`, refusal: null }] };
 
 /** Takes a node that is not ready as evidence that the leader has no contact with its member. */
-function assumeNoContact({ cluster, slots }: Observed): Partial<Observed> {
-  if (slots.every(({ pod }) => pod?.node?.isReady !== false)) return {};
-  const silence = ({ name, report }: Slot): Slot['report'] => {
-    if (name === FOLLOWER || report?.kind !== 'Answered') return null;
+function assumeNoContact({ cluster, instances }: Observed): Partial<Observed> {
+  if (instances.every(({ pod }) => pod?.node?.isReady !== false)) return {};
+  const silence = ({ name, report }: ObservedInstance): ObservedInstance['report'] => {
+    if (name === FOLLOWER || report?.kind !== 'Responded') return null;
     const peers = (report.status.peers ?? []).map((peer) =>
       peer.id === 3 ? { ...peer, last_contact_ms: null } : peer,
     );
@@ -239,7 +239,7 @@ function assumeNoContact({ cluster, slots }: Observed): Partial<Observed> {
   return {
     ...deletable,
     cluster: { ...cluster, status: { ...cluster.status, members } },
-    slots: slots.map((slot) => ({ ...slot, report: silence(slot) })),
+    instances: instances.map((instance) => ({ ...instance, report: silence(instance) })),
   };
 }
 

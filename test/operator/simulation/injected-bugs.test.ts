@@ -37,8 +37,10 @@ const takesAllForLocal: Decide = ({ observed }) => {
     viewOf({
       ...observed,
       cluster: { ...cluster, status: { ...cluster.status, ...(members === undefined ? {} : { members }) } },
-      slots: observed.slots.map((slot) =>
-        slot.volume === null || slot.pod?.node !== null ? slot : { ...slot, volume: { ...slot.volume, disk } },
+      instances: observed.instances.map((instance) =>
+        instance.volume === null || instance.pod?.node !== null
+          ? instance
+          : { ...instance, volume: { ...instance.volume, disk } },
       ),
     }),
   );
@@ -84,10 +86,10 @@ test('detects an injected bug: adopts volumes instead of restoring a snapshot', 
 
 test('detects an injected bug: does not expand volumes', async () => {
   const seesNoWay: Decide = ({ observed }) => {
-    const slots = observed.slots.map((slot) =>
-      slot.volume === null ? slot : { ...slot, volume: { ...slot.volume, canExpand: false } },
+    const instances = observed.instances.map((instance) =>
+      instance.volume === null ? instance : { ...instance, volume: { ...instance.volume, canExpand: false } },
     );
-    return decide(viewOf({ ...observed, slots }));
+    return decide(viewOf({ ...observed, instances }));
   };
   await assert.rejects(async () => {
     for (let seed = 1; seed <= 200; seed++)

@@ -211,9 +211,9 @@ export class InvariantChecker {
 
   /** Checks that a NetworkPolicy exists if and only if the spec asks for one. */
   mustFollowNetworkPolicy(): void {
-    const isThere = this.#world.store.get('NetworkPolicy', NAMESPACE, NAME) !== null;
-    if (isThere !== (this.#cluster.spec()['networkPolicy'] !== undefined))
-      throw new Error(`the steady state ${isThere ? 'has an unwanted NetworkPolicy' : 'lacks its NetworkPolicy'}`);
+    const isInService = this.#world.store.get('NetworkPolicy', NAMESPACE, NAME) !== null;
+    if (isInService !== (this.#cluster.spec()['networkPolicy'] !== undefined))
+      throw new Error(`the steady state ${isInService ? 'has an unwanted NetworkPolicy' : 'lacks its NetworkPolicy'}`);
   }
 
   #wrongDefaultAccess(clusterId: string): string | null {
@@ -221,9 +221,9 @@ export class InvariantChecker {
     const isAnonymous =
       this.#world.members.rafts.get(clusterId)?.isAuthEnabled !== true &&
       !this.#world.store.list('Pod').some((pod) => JSON.stringify(pod).includes('--client-tls-require-client-cert'));
-    const isThere = this.#world.store.get('NetworkPolicy', NAMESPACE, `${NAME}-default-access`) !== null;
-    if (isThere === (isAnonymous && authentication === undefined && networkPolicy === undefined)) return null;
-    return `the steady state ${isThere ? 'has an unwanted' : 'lacks the'} default NetworkPolicy`;
+    const isInService = this.#world.store.get('NetworkPolicy', NAMESPACE, `${NAME}-default-access`) !== null;
+    if (isInService === (isAnonymous && authentication === undefined && networkPolicy === undefined)) return null;
+    return `the steady state ${isInService ? 'has an unwanted' : 'lacks the'} default NetworkPolicy`;
   }
 
   #wrongLabel(members: readonly ApiMember[]): string | null {

@@ -2,7 +2,7 @@ import { ModeledCluster } from '../../../decide/testing/modeled-cluster.ts';
 import { everyVoter, justCreated, ScriptedCluster } from '../../../decide/testing/scripted-cluster.ts';
 import type { Scenarios } from '../../../decide/testing/transcript.ts';
 import { BROKEN } from '../../../decide/testing/world.ts';
-import { configurationOf, emptySlotOf, ledSlots, votersSet } from '../../../observe/testing/healthy.ts';
+import { configurationOf, emptyInstanceOf, ledInstances, votersSet } from '../../../observe/testing/healthy.ts';
 
 const sets = { Voters: votersSet, Readers: null };
 
@@ -12,12 +12,12 @@ export const scenarios: Scenarios = {
   'An image that does not start': (t) => ModeledCluster.create(t, { replicas: 1, image: BROKEN }).edit({ image: 'a' }),
   'Initial members fail before they accept the bootstrap record': (t) =>
     new ScriptedCluster(t)
-      .observe('A new cluster has two empty members', { ...justCreated, sets, slots: [0, 1].map(emptySlotOf) })
+      .observe('A new cluster has two empty members', { ...justCreated, sets, instances: [0, 1].map(emptyInstanceOf) })
       .observe('The third has a terminating volume', {
-        slots: [0, 1, 2].map(emptySlotOf),
+        instances: [0, 1, 2].map(emptyInstanceOf),
         voters: { 2: { volume: { isTerminating: true } } },
       })
-      .observe('All three are empty', { slots: [0, 1, 2].map(emptySlotOf) })
+      .observe('All three are empty', { instances: [0, 1, 2].map(emptyInstanceOf) })
       .observe('db-1 stops, and db-2 loses its data directory', {
         voters: { 1: { report: null }, 2: { reports: { incarnation: 'new' }, volume: { incarnation: 'new' } } },
       })
@@ -26,7 +26,7 @@ export const scenarios: Scenarios = {
     new ScriptedCluster(t)
       .observe('The claims do not exist', { ...justCreated, spec: { bootstrap: { etcd: { dataDirectory: 'data' } } } })
       .observe('etcd still runs', {
-        slots: [0, 1, 2].map(emptySlotOf),
+        instances: [0, 1, 2].map(emptyInstanceOf),
         voters: everyVoter({
           pod: null,
           report: null,
@@ -37,7 +37,7 @@ export const scenarios: Scenarios = {
       .observe('The members start', {
         importBlockers: [],
         sets,
-        slots: [0, 1, 2].map(emptySlotOf),
+        instances: [0, 1, 2].map(emptyInstanceOf),
         voters: {
           1: { report: { kind: 'Unreachable', error: 'opening', isOpening: true } },
           2: { report: null, pod: { exitMessage: 'permission denied', lacksFileAccess: true } },
@@ -52,7 +52,7 @@ export const scenarios: Scenarios = {
       .wait(300)
       .observe('The members return', {
         sets,
-        slots: ledSlots(),
+        instances: ledInstances(),
         configuration: configurationOf(3),
         origin: { kind: 'Unmarked' },
       }),

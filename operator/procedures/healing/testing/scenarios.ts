@@ -1,7 +1,7 @@
 import { ModeledCluster } from '../../../decide/testing/modeled-cluster.ts';
 import { ScriptedCluster } from '../../../decide/testing/scripted-cluster.ts';
 import type { Scenarios } from '../../../decide/testing/transcript.ts';
-import { configurationOf, ledSlots, peerOf, podOf, startMs } from '../../../observe/testing/healthy.ts';
+import { configurationOf, ledInstances, peerOf, podOf, startMs } from '../../../observe/testing/healthy.ts';
 
 /** The leader has lost contact with db-2. */
 const leader = { reports: { uptime_seconds: 9000, peers: [peerOf(2), { ...peerOf(3), last_contact_ms: 2_000_000 }] } };
@@ -30,7 +30,7 @@ export const scenarios: Scenarios = {
       })
       .wait(299)
       .wait(1)
-      .observe('It recovers before its removal', { slots: ledSlots() }),
+      .observe('It recovers before its removal', { instances: ledInstances() }),
   'The node of a local disk is deleted': (t) =>
     new ScriptedCluster(t)
       .observe('db-2 cannot be scheduled', {
@@ -75,14 +75,14 @@ export const scenarios: Scenarios = {
       })
       .wait(6)
       .observe('Instead, Node.js cannot start in db-2', {
-        slots: ledSlots(),
+        instances: ledInstances(),
         voters: {
           2: { report: null, pod: { isReady: false, runtimeFailedMs: startMs, exitMessage: 'cannot find module' } },
         },
       })
       .wait(294)
       .observe('Instead, a sidecar of db-1 fails', {
-        slots: ledSlots(),
+        instances: ledInstances(),
         voters: {
           1: { pod: { isReady: false, containerProblem: { cause: 'Failing', message: 'the sidecar fails' } } },
         },

@@ -1,7 +1,7 @@
 import { ModeledCluster } from '../../../decide/testing/modeled-cluster.ts';
 import { everyVoter, justCreated, ScriptedCluster } from '../../../decide/testing/scripted-cluster.ts';
 import type { Scenarios } from '../../../decide/testing/transcript.ts';
-import { ledSlots, startMs, votersSet } from '../../../observe/testing/healthy.ts';
+import { ledInstances, startMs, votersSet } from '../../../observe/testing/healthy.ts';
 
 export const scenarios: Scenarios = {
   'The status is lost': (t) =>
@@ -14,7 +14,7 @@ export const scenarios: Scenarios = {
     new ScriptedCluster(t)
       .observe('They belong to another application', {
         ...justCreated,
-        slots: ledSlots(),
+        instances: ledInstances(),
         voters: everyVoter({
           pod: null,
           report: null,
@@ -22,7 +22,7 @@ export const scenarios: Scenarios = {
         }),
       })
       .observe('They were moved from another namespace', {
-        slots: ledSlots(),
+        instances: ledInstances(),
         voters: everyVoter({ pod: null, report: null, volume: { home: 'other/db', ownerUid: 'earlier' } }),
       })
       .observe('The spec restores a snapshot', {
@@ -36,7 +36,7 @@ export const scenarios: Scenarios = {
         voters: everyVoter({ pod: { setUid: 'earlier', deletionDueMs: startMs } }),
       })
       .observe('It has another owner', {
-        slots: ledSlots(),
+        instances: ledInstances(),
         sets: { Voters: { ...votersSet, ownerUid: 'earlier' }, Readers: null },
       })
       .observe('It is orphaned', {

@@ -8,8 +8,8 @@ import type { Scenarios, Transcript } from '../../../decide/testing/transcript.t
 import {
   clusterId,
   configurationOf,
-  emptySlotOf,
-  ledSlots,
+  emptyInstanceOf,
+  ledInstances,
   startMs,
   votersSet,
 } from '../../../observe/testing/healthy.ts';
@@ -65,15 +65,15 @@ export const scenarios: Scenarios = {
       })
       .observe('The StatefulSet is gone', { sets: { Voters: null, Readers: null } })
       .observe('The claims terminate', { voters: everyVoter({ volume: { isTerminating: true } }) })
-      .observe('The claims are gone', { slots: [] })
+      .observe('The claims are gone', { instances: [] })
       .observe('Empty members have fetched the snapshot', {
         sets: { Voters: { ...votersSet, snapshot: serving.url }, Readers: null },
-        slots: [0, 1, 2].map(emptySlotOf),
+        instances: [0, 1, 2].map(emptyInstanceOf),
         voters: everyVoter({ pod: { snapshot: serving.url, fetched: { cluster_id: clusterId, revision: 7 } } }),
       })
       .observe('The restored cluster serves', {
         status: { hasFormed: true, clusterID: clusterId },
-        slots: ledSlots(),
+        instances: ledInstances(),
         configuration: configurationOf(3),
       }),
   'The last backup fails': (t) =>

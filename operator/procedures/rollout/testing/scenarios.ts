@@ -2,7 +2,7 @@ import { ModeledCluster } from '../../../decide/testing/modeled-cluster.ts';
 import { everyVoter, ScriptedCluster } from '../../../decide/testing/scripted-cluster.ts';
 import type { Scenarios } from '../../../decide/testing/transcript.ts';
 import { BROKEN, TOO_MANY_CPUS } from '../../../decide/testing/world.ts';
-import { configurationOf, ledSlots, slotOf, startMs, votersSet } from '../../../observe/testing/healthy.ts';
+import { configurationOf, instanceOf, ledInstances, startMs, votersSet } from '../../../observe/testing/healthy.ts';
 
 const proven = { ...votersSet, proven: { hash: 'now', format: 1 } };
 const templateHashes = { Voters: 'next', Readers: 'next' };
@@ -27,7 +27,7 @@ export const scenarios: Scenarios = {
       .observe('The template changes', {
         spec: { replicas: 1 },
         status: { target: { replicas: 1, readReplicas: 0, generation: 1 } },
-        slots: [slotOf(0)],
+        instances: [instanceOf(0)],
         configuration: configurationOf(1),
         sets: { Voters: { ...proven, replicas: 1 }, Readers: null },
         pdb: null,
@@ -65,7 +65,7 @@ export const scenarios: Scenarios = {
       .wait(29)
       .wait(200)
       .observe('The member returns to the proven template', {
-        slots: ledSlots(),
+        instances: ledInstances(),
         sets: { Voters: proven, Readers: null },
       })
       .wait(59)
@@ -88,7 +88,7 @@ export const scenarios: Scenarios = {
         rollingElsewhere: null,
         voters: { 1: { report: null, pod: { isReady: false } } },
       })
-      .observe('db-1 returns', { slots: ledSlots() }),
+      .observe('db-1 returns', { instances: ledInstances() }),
   'The members are too old': (t) =>
     new ScriptedCluster(t).observe('They run 0.5.0', { voters: everyVoter({ reports: { version: '0.5.0' } }) }),
   'Two voters share a node': (t) =>

@@ -1,6 +1,6 @@
 import { everyVoter, ScriptedCluster } from '../../../decide/testing/scripted-cluster.ts';
 import type { Scenarios, Transcript } from '../../../decide/testing/transcript.ts';
-import { ledSlots } from '../../../observe/testing/healthy.ts';
+import { ledInstances } from '../../../observe/testing/healthy.ts';
 
 const endpoints = ['http://etcd:2379'];
 
@@ -27,7 +27,7 @@ export const scenarios: Scenarios = {
       .observe('The user switches over', { spec: { bootstrap: { follow: { endpoints, mode: 'Switch' } } } })
       .observe('The cluster is promoted', {
         isSourceMarked: false,
-        slots: ledSlots(),
+        instances: ledInstances(),
         voters: everyVoter({ reports: { revision: 9, replication: { state: 'Promoted', complete: true, epoch: 1 } } }),
       })
       .observe('The Job marks the source', { isSourceMarked: true }),
@@ -37,7 +37,7 @@ export const scenarios: Scenarios = {
       .observe('The cluster is promoted', {
         spec: { bootstrap: { follow: { endpoints, mode: 'Switch' } } },
         isSourceMarked: false,
-        slots: ledSlots(),
+        instances: ledInstances(),
         voters: everyVoter({ reports: { revision: 9 } }),
       })
       .wait(899)

@@ -2,7 +2,7 @@ import { actionKey } from '../../../decide/blocked-actions.ts';
 import { ModeledCluster } from '../../../decide/testing/modeled-cluster.ts';
 import { everyVoter, justCreated, ScriptedCluster } from '../../../decide/testing/scripted-cluster.ts';
 import type { Scenarios } from '../../../decide/testing/transcript.ts';
-import { slotOf } from '../../../observe/testing/healthy.ts';
+import { instanceOf } from '../../../observe/testing/healthy.ts';
 
 export const scenarios: Scenarios = {
   'An expansion that needs a restart': (t) =>
@@ -58,7 +58,7 @@ export const scenarios: Scenarios = {
   'An earlier RaftCluster has left an unbound claim': (t) =>
     new ScriptedCluster(t).observe('The user recreates the RaftCluster', {
       ...justCreated,
-      slots: [slotOf(0, { pod: null, report: null })],
+      instances: [instanceOf(0, { pod: null, report: null })],
       voters: {
         0: { volume: { isBlank: true, phase: 'Pending', incarnation: null, clusterId: null, ownerUid: 'earlier' } },
       },

@@ -63,10 +63,10 @@ for (const [name, hasConfiguration, problem] of [
   test(`detects an injected bug: ${name}`, async () => {
     const ignoresReadiness: Decide = (view) => {
       if ((view.configuration !== null) !== hasConfiguration) return decide(view);
-      const slots = view.observed.slots.map((slot) =>
-        slot.report?.kind === 'Unreachable' ? { ...slot, pod: { ...slot.pod!, isReady: false } } : slot,
+      const instances = view.observed.instances.map((instance) =>
+        instance.report?.kind === 'Unreachable' ? { ...instance, pod: { ...instance.pod!, isReady: false } } : instance,
       );
-      return decide(viewOf({ ...view.observed, slots }));
+      return decide(viewOf({ ...view.observed, instances }));
     };
     for (let seed = 1; seed <= 20; seed++) {
       const result = await simulate(seed, { decide: ignoresReadiness, task: 'cutOffOperator' }).catch(String);

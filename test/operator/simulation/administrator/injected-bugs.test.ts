@@ -7,7 +7,7 @@ import { annotations } from '../../../../operator/api/names.ts';
 import { decide } from '../../../../operator/decide/decide.ts';
 import { bugs as modelBugs } from '../../../../operator/decide/testing/injected-bugs.ts';
 import type { ObjectMeta } from '../../../../operator/kube/types.ts';
-import type { Observed, Slot } from '../../../../operator/observe/types.ts';
+import type { Observed, ObservedInstance } from '../../../../operator/observe/types.ts';
 import { statusOf } from '../../../../operator/status/status-of.ts';
 import { viewOf } from '../../../../operator/view/cluster-view.ts';
 import { type Options, simulate } from '../run.ts';
@@ -22,24 +22,26 @@ function seeing(distort: (observed: Observed) => Partial<Observed>): Options {
 /** An operator that sees these fields in every pod or volume. */
 function seeingIn(part: 'pod' | 'volume', fields: (observed: Observed) => object): Options {
   return seeing((observed) => ({
-    slots: observed.slots.map((slot) =>
-      slot[part] === null ? slot : { ...slot, [part]: { ...slot[part], ...fields(observed) } },
+    instances: observed.instances.map((instance) =>
+      instance[part] === null ? instance : { ...instance, [part]: { ...instance[part], ...fields(observed) } },
     ),
   }));
 }
 
-/** An operator that sees the returned fields in each slot. */
-function seeingSlots(distort: (slot: Slot) => Partial<Slot> | undefined): Options {
-  return seeing(({ slots }) => ({ slots: slots.map((slot) => ({ ...slot, ...distort(slot) })) }));
+/** An operator that sees the returned fields in each instance. */
+function seeingInstances(distort: (instance: ObservedInstance) => Partial<ObservedInstance> | undefined): Options {
+  return seeing(({ instances }) => ({
+    instances: instances.map((instance) => ({ ...instance, ...distort(instance) })),
+  }));
 }
 
-const readsAttachmentFromText = seeingSlots(({ warning }) =>
+const readsAttachmentFromText = seeingInstances(({ warning }) =>
   warning?.cause === 'DiskAttach' && !warning.message.includes('Attach')
     ? { warning: { ...warning, cause: 'DiskMount', sinceMs: 0 } }
     : undefined,
 );
 
-const readsDeadZoneFromText = seeingSlots(({ pod, volume }) =>
+const readsDeadZoneFromText = seeingInstances(({ pod, volume }) =>
   volume !== null && pod?.unschedulable?.message.includes('taint')
     ? { volume: { ...volume, disk: { kind: 'OnNetwork', isStranded: true } } }
     : undefined,
@@ -103,7 +105,7 @@ const bugs: readonly (readonly [name: string, task: TaskName, bug: Options, prob
   [
     'waits for a disk that cannot be mounted',
     'endureLastingFaults',
-    seeingSlots(({ warning }) => warning && { warning: { ...warning, cause: 'Unknown' } }),
+    seeingInstances(({ warning }) => warning && { warning: { ...warning, cause: 'Unknown' } }),
     /no progress.*MountVolume.SetUp/,
   ],
   [
@@ -115,7 +117,7 @@ const bugs: readonly (readonly [name: string, task: TaskName, bug: Options, prob
   [
     'takes the first mount error as final',
     'changeNodePool',
-    seeingSlots(({ warning }) => warning && { warning: { ...warning, sinceMs: 0 } }),
+    seeingInstances(({ warning }) => warning && { warning: { ...warning, sinceMs: 0 } }),
     /a healthy disk ends a trial/,
   ],
   ['takes any taint for a dead zone', 'fillNodes', readsDeadZoneFromText, /a recovery is offered although/],
@@ -169,11 +171,11 @@ const bugs: readonly (readonly [name: string, task: TaskName, bug: Options, prob
   [
     'waits for a member that its image has parked',
     'rollOperatorBack',
-    seeing(({ slots }) => ({
-      slots: slots.map((slot) =>
-        slot.report?.kind === 'Answered' && slot.report.status.reason === 'NewerFormat'
-          ? { ...slot, report: null }
-          : slot,
+    seeing(({ instances }) => ({
+      instances: instances.map((instance) =>
+        instance.report?.kind === 'Responded' && instance.report.status.reason === 'NewerFormat'
+          ? { ...instance, report: null }
+          : instance,
       ),
     })),
     /not recovered|steady state has/,

@@ -1,5 +1,5 @@
 /**
- * Derives the slots of one RaftCluster from its pods, volumes and StatefulSets. A slot is one StatefulSet ordinal with
+ * Derives the instances of one RaftCluster from its pods, volumes and StatefulSets. An instance is one StatefulSet ordinal with
  * its pod and volume. Pure.
  */
 import {
@@ -12,7 +12,7 @@ import {
   setName,
   volumeName,
 } from '../../api/names.ts';
-import type { PodView, SetView, Slot, VolumeView } from '../types.ts';
+import type { ObservedInstance, PodView, SetView, VolumeView } from '../types.ts';
 
 export type Views = {
   readonly sets: Readonly<Record<SetName, SetView | null>>;
@@ -21,10 +21,10 @@ export type Views = {
   readonly volumes: ReadonlyMap<string, VolumeView>;
 };
 
-/** A slot whose member has not been queried yet. */
-export type EmptySlot = Omit<Slot, 'report'>;
+/** An instance whose member has not been queried yet. */
+export type UnqueriedInstance = Omit<ObservedInstance, 'report'>;
 
-export function slotsOf(cluster: AddressedCluster, { sets, pods, volumes }: Views): readonly EmptySlot[] {
+export function listInstances(cluster: AddressedCluster, { sets, pods, volumes }: Views): readonly UnqueriedInstance[] {
   return (['Voters', 'Readers'] as const).flatMap((set) => {
     const prefix = `${setName(cluster.metadata.name, set)}-`;
     const { replicas = 0, start = 0 } = sets[set] ?? {};
