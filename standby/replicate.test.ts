@@ -12,7 +12,7 @@ import { createClient } from '../client/index.ts';
 import { operation } from '../client/keys/transaction.ts';
 import { startTestEtcd } from '../node/etcd/testing/start-test-etcd.ts';
 import { startTestApi } from '../node/http-api/testing/start-test-api.ts';
-import { PATIENT } from '../node/server/testing/test-cluster.ts';
+import { LONG_TIMEOUT } from '../node/server/testing/test-cluster.ts';
 import { hashAuth } from '../node/store/cluster/auth/auth-hash.ts';
 import { BY_MEMBER } from '../node/store/cluster/auth/proposer.ts';
 import { commandClock } from '../platform/runtime/clock.ts';
@@ -105,7 +105,7 @@ test('a switchover copies the history since the last compaction, the leases and 
     { kind: 'GrantRole', name: 'u', role: 'r' },
     { kind: 'GrantRole', name: 'u', role: 'a' },
   ] as const) {
-    await there.propose({ kind: 'ChangeAuth', change }, { ...PATIENT, proposer: BY_MEMBER });
+    await there.propose({ kind: 'ChangeAuth', change }, { ...LONG_TIMEOUT, proposer: BY_MEMBER });
   }
 
   const switched = await run();

@@ -15,16 +15,16 @@ const DAY_MS = 24 * 3_600_000;
 const CA_LIFETIME_MS = 3650 * DAY_MS;
 export const LIFETIME_MS: number = 365 * DAY_MS;
 
-export type Authority = KeyPair & { readonly name: CaName; readonly expires: Date };
+export type Ca = KeyPair & { readonly name: CaName; readonly expires: Date };
 
 export type Issued = { readonly entry: Entry; readonly pair: KeyPair };
 
-export async function createAuthority(name: CaName, nowMs: number): Promise<Authority> {
-  return authorityOf(name, await issueCa(`Quorate ${name} CA`, { nowMs, lifetimeMs: CA_LIFETIME_MS }));
+export async function createCa(name: CaName, nowMs: number): Promise<Ca> {
+  return caOf(name, await issueCa(`Quorate ${name} CA`, { nowMs, lifetimeMs: CA_LIFETIME_MS }));
 }
 
 /** Normalizes the PEM, so that equal certificates are equal strings, and can be concatenated. */
-export function authorityOf(name: CaName, { certificatePem, keyPem }: KeyPair): Authority {
+export function caOf(name: CaName, { certificatePem, keyPem }: KeyPair): Ca {
   const certificate = new X509Certificate(certificatePem);
   return {
     name,
@@ -35,7 +35,7 @@ export function authorityOf(name: CaName, { certificatePem, keyPem }: KeyPair): 
 }
 
 /** The certificate has a new key, and does not outlive its CA. */
-export async function issueTo(holder: Holder, ca: Authority, nowMs: number): Promise<Issued> {
+export async function issueTo(holder: Holder, ca: Ca, nowMs: number): Promise<Issued> {
   const validity = { nowMs, lifetimeMs: Math.min(LIFETIME_MS, ca.expires.getTime() - nowMs) };
   if (validity.lifetimeMs <= 0)
     throw new UserError(

@@ -9,7 +9,7 @@ import { certificatesIn } from '../../node/transport/tls/pem-certificates.ts';
 import { checked, privateKeyIn, readPem, TlsFileError } from '../../node/transport/tls/pem-files.ts';
 import { parseRevocations } from '../../node/transport/tls/revocations.ts';
 import { revocationListPem } from '../../operator/certificates/issue.ts';
-import { authorityOf } from './authority.ts';
+import { caOf } from './authority.ts';
 import type { CaName } from './ledger.ts';
 import type { Lineage } from './lineage.ts';
 import { writePrivate } from './write-private.ts';
@@ -29,7 +29,7 @@ export function readLineage(directory: string, name: CaName): Lineage {
       const candidates = part.includes('CERTIFICATE-----') ? [part] : trusted;
       const certificatePem = candidates.find((pem) => new X509Certificate(pem).checkPrivateKey(key));
       const keyPem = key.export({ type: 'pkcs8', format: 'pem' }).toString();
-      return certificatePem === undefined ? [] : [authorityOf(name, { certificatePem, keyPem })];
+      return certificatePem === undefined ? [] : [caOf(name, { certificatePem, keyPem })];
     }),
   );
   if (owned.some(({ certificatePem }) => trusted.includes(certificatePem))) return { name, owned, trusted };

@@ -10,7 +10,7 @@ import { issueRevocationList } from '../../operator/certificates/issue.ts';
 import { createAtomically, withTemporary } from '../../platform/process/atomic-files.ts';
 import { UserError } from '../../platform/text/user-error.ts';
 import { readDocument } from '../terminal/input.ts';
-import { createAuthority, issueTo } from './authority.ts';
+import { createCa, issueTo } from './authority.ts';
 import { readLineage, readLists, readTrusted, writeLineage, writeLists, writeTrusted } from './ca-files.ts';
 import { clientUrlOf, type Holder, type Member, type User } from './holders.ts';
 import {
@@ -72,8 +72,8 @@ export class CertDirectory {
         2,
       );
     assertHasNoCa(root);
-    const authorities = await Promise.all(CA_NAMES.map((name) => createAuthority(name, nowMs)));
-    const lineages = authorities.map((ca) => withNewCa({ name: ca.name, owned: [], trusted: [] }, ca));
+    const cas = await Promise.all(CA_NAMES.map((name) => createCa(name, nowMs)));
+    const lineages = cas.map((ca) => withNewCa({ name: ca.name, owned: [], trusted: [] }, ca));
     // Only this command writes `initial-cluster`, and it refuses to run twice. So it must leave all files or none.
     const ledger = await createAtomically(join(root, CA_DIRECTORY), (unfinishedCa) =>
       withTemporary(join(root, 'unfinished'), async (staging) => {
@@ -162,7 +162,7 @@ export class CertDirectory {
     switch (stage) {
       case 'trust': {
         const extend = async (one: Lineage): Promise<Lineage> =>
-          stageOf(one) === 'trust' ? one : withNewCa(one, await createAuthority(one.name, this.#nowMs));
+          stageOf(one) === 'trust' ? one : withNewCa(one, await createCa(one.name, this.#nowMs));
         await this.#recordLineages(await Promise.all(this.#lineages.map(extend)));
         break;
       }

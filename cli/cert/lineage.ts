@@ -1,6 +1,6 @@
 /** The CAs of one purpose, peers or clients, and the stages in which a new CA replaces the old ones. */
 import { UserError } from '../../platform/text/user-error.ts';
-import type { Authority } from './authority.ts';
+import type { Ca } from './authority.ts';
 import type { CaName } from './ledger.ts';
 
 /** In order: trust the new CA too, issue all certificates from it, and stop trusting the old ones. */
@@ -10,12 +10,12 @@ export type Stage = (typeof STAGES)[number];
 export type Lineage = {
   readonly name: CaName;
   /** Every CA that the directory has had, newest first. Each keeps signing a list, so no revocation is ever dropped. */
-  readonly owned: readonly Authority[];
+  readonly owned: readonly Ca[];
   /** The CA certificates that members and clients get, in PEM. At least one is owned, and the first such CA issues. */
   readonly trusted: readonly string[];
 };
 
-export function issuerOf({ owned, trusted }: Lineage): Authority {
+export function issuerOf({ owned, trusted }: Lineage): Ca {
   return trusted.flatMap((pem) => owned.filter(({ certificatePem }) => certificatePem === pem))[0]!;
 }
 
@@ -44,7 +44,7 @@ export function assertMayRun(stage: Stage, lineage: Lineage, root: string): void
     );
 }
 
-export function withNewCa(lineage: Lineage, ca: Authority): Lineage {
+export function withNewCa(lineage: Lineage, ca: Ca): Lineage {
   return { ...lineage, owned: [ca, ...lineage.owned], trusted: [...lineage.trusted, ca.certificatePem] };
 }
 

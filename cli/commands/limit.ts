@@ -76,6 +76,6 @@ function rowOf({ prefix, prefix_base64, keys, bytes, writes_per_second, usage }:
 
 /** Formats usage and limit. Usage is a question mark until the keys are counted. */
 function share(used: number | undefined, limit: number | undefined, show: (value: number) => string): string {
-  const there = used === undefined ? '?' : show(used);
-  return limit === undefined ? there : `${there} of ${show(limit)}`;
+  const usedText = used === undefined ? '?' : show(used);
+  return limit === undefined ? usedText : `${usedText} of ${show(limit)}`;
 }

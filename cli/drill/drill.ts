@@ -14,7 +14,7 @@ import { nameOf } from '../terminal/members.ts';
 import { CountedKey } from './counted-key.ts';
 import { takeLock, waitUntilHealthy } from './preconditions.ts';
 import type { DrillEvent, Report } from './report/events.ts';
-import { Gaps, LOOK_EVERY_MS } from './report/gaps.ts';
+import { Gaps, POLL_INTERVAL_MS } from './report/gaps.ts';
 import { checkedRead, Violation, writeAndRead } from './writers.ts';
 
 const PREFIX = 'quorate-drill/';
@@ -48,7 +48,7 @@ export type DrillOptions = {
   readonly onEvent: (event: DrillEvent) => void;
 };
 
-type Begun = {
+type Started = {
   readonly client: Client;
   readonly cluster: ApiCluster;
   readonly lease: HeldLease;
@@ -76,9 +76,9 @@ export async function drill(given: DrillOptions): Promise<Report> {
   }
 }
 
-async function run(options: DrillOptions, begun: Begun): Promise<Report> {
+async function run(options: DrillOptions, started: Started): Promise<Report> {
   const { clientOptions, writers, forMs, interrupted, transferEveryMs, onEvent } = options;
-  const { client, cluster, lease, gaps } = begun;
+  const { client, cluster, lease, gaps } = started;
   const began = new Date();
   const members = cluster.members.map(({ name }) => name);
   const keys = Array.from({ length: writers }, (_, n) => new CountedKey(`${PREFIX}${lease.id}/${n}`));
@@ -95,7 +95,7 @@ async function run(options: DrillOptions, begun: Begun): Promise<Report> {
     done.reads++;
   };
   onEvent({ kind: 'Began', time_ms: Date.now(), writers, members });
-  const looking = setInterval(() => gaps.look(performance.now()), LOOK_EVERY_MS);
+  const polling = setInterval(() => gaps.poll(performance.now()), POLL_INTERVAL_MS);
   const progressTimer = setInterval(() => {
     onEvent({ kind: 'Progress', time_ms: Date.now(), ...done });
     const gap = gaps.lasting(performance.now(), Date.now());
@@ -103,7 +103,7 @@ async function run(options: DrillOptions, begun: Begun): Promise<Report> {
   }, PROGRESS_EVERY_MS);
   const until = forMs === null ? interrupted : AbortSignal.any([interrupted, AbortSignal.timeout(forMs)]);
   const writing = new AbortController();
-  if (transferEveryMs !== null) void transferLeader(begun, transferEveryMs, writing.signal, onEvent);
+  if (transferEveryMs !== null) void transferLeader(started, transferEveryMs, writing.signal, onEvent);
   const outcome = await outcomeOf(async () => {
     try {
       await writeAndRead({ clientOptions, keys, lease, until, onWrite, onRead });
@@ -116,7 +116,7 @@ async function run(options: DrillOptions, begun: Begun): Promise<Report> {
     }
     return verifyKeys(client, keys, lease);
   });
-  clearInterval(looking);
+  clearInterval(polling);
   clearInterval(progressTimer);
   const report: Report = {
     ...outcome,
@@ -133,7 +133,7 @@ async function run(options: DrillOptions, begun: Begun): Promise<Report> {
 
 /** Transfers leadership repeatedly until the signal aborts. A failed transfer is only reported. */
 async function transferLeader(
-  { client, cluster }: Begun,
+  { client, cluster }: Started,
   everyMs: number,
   signal: AbortSignal,
   onEvent: DrillOptions['onEvent'],

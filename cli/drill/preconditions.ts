@@ -18,7 +18,7 @@ export type WaitOptions = {
 
 /** The timeout for reading the membership. */
 const RESPONSE_TIMEOUT_MS = 5_000;
-const LOOK_AGAIN_MS = 500;
+const POLL_INTERVAL_MS = 500;
 
 /**
  * Waits until all members are healthy, because a member may only be restarting or briefly overloaded.
@@ -34,11 +34,11 @@ export async function waitUntilHealthy(
       return await clusterIfHealthy(client, Math.max(1, Math.min(RESPONSE_TIMEOUT_MS, endMs - performance.now())));
     } catch (error) {
       const mayPass = error instanceof UserError || (error instanceof QuorateError && isTransientError(error));
-      if (!mayPass || interrupted.aborted || performance.now() + LOOK_AGAIN_MS >= endMs) throw error;
+      if (!mayPass || interrupted.aborted || performance.now() + POLL_INTERVAL_MS >= endMs) throw error;
       if (error.message !== lastReported) onWait(error.message);
       lastReported = error.message;
     }
-    await waitMs(LOOK_AGAIN_MS, interrupted).catch(() => undefined);
+    await waitMs(POLL_INTERVAL_MS, interrupted).catch(() => undefined);
   }
 }
 

@@ -15,7 +15,7 @@ export function decodeBase64(text: string): Buffer | null {
 }
 
 /** Judges a line whose `key` and `value` are nominally text. */
-export function judgeAppearance(fields: JsonFields): Appearance {
+export function classifyAppearance(fields: JsonFields): Appearance {
   const { key, value = '' } = fields;
   if (typeof key !== 'string' || typeof value !== 'string' || !isBase64(value)) return 'Text';
   if ('value_base64' in fields) return 'Text';

@@ -1,7 +1,7 @@
 /** Converts the JSON records of Quorate, etcdctl and Consul to the keys and values to import. Pure. */
 import { UserError } from '../../platform/text/user-error.ts';
 import { printable } from '../terminal/printable.ts';
-import { type Appearance, classifyValue, decodeBase64, judgeAppearance, type ValueEncoding } from './base64.ts';
+import { type Appearance, classifyAppearance, classifyValue, decodeBase64, type ValueEncoding } from './base64.ts';
 import { type Entry, FORMAT_ADVICE, type Warn } from './entry.ts';
 import { Problems } from './problems.ts';
 import type { JsonFields, JsonRecord } from './records.ts';
@@ -154,7 +154,7 @@ class RecordConverter {
   #readLine(fields: JsonFields): Omit<Entry, 'position'> {
     const exportPrefix = this.#exportPrefix;
     if (exportPrefix === null && !this.#appearances.has('Text')) {
-      const appearance = judgeAppearance(fields);
+      const appearance = classifyAppearance(fields);
       if (appearance === 'EtcdEntry' && !('value' in fields)) this.#abort(ETCD_ADVICE);
       this.#appearances.add(appearance);
     }

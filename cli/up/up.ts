@@ -78,7 +78,7 @@ async function lockDirectory(dataDir: string, hasData: boolean): Promise<Directo
   }
 }
 
-const LOOK_FOR_PARENT_MS = 500;
+const PARENT_POLL_MS = 500;
 
 /**
  * Stops the cluster when the parent process exits. This is needed under npm: a killed npm forwards no signal, and the
@@ -91,7 +91,7 @@ function stopWithParent(cluster: LocalCluster): void {
     if (process.ppid === parent) return;
     clearInterval(looking);
     cluster.stop();
-  }, LOOK_FOR_PARENT_MS);
+  }, PARENT_POLL_MS);
   looking.unref();
 }
 

@@ -140,7 +140,7 @@ async function waitForView(cluster: Client, newMember: Client, options: JoinOpti
   const { signal, patienceMs = Number.POSITIVE_INFINITY, onWait } = options;
   const startMs = performance.now();
   for (let lastProblem = ''; ;) {
-    const view = await look(cluster, newMember, signal);
+    const view = await observe(cluster, newMember, signal);
     if (!(view instanceof QuorateError)) return view;
     if (performance.now() - startMs > patienceMs) throw view;
     if (view.message !== lastProblem) onWait?.(`waiting to join: ${view.message}`);
@@ -152,7 +152,11 @@ async function waitForView(cluster: Client, newMember: Client, options: JoinOpti
  * Reads the state of the cluster and the new member. Returns the error if either is unavailable, so the caller can
  * wait.
  */
-async function look(cluster: Client, newMember: Client, signal: AbortSignal | undefined): Promise<View | QuorateError> {
+async function observe(
+  cluster: Client,
+  newMember: Client,
+  signal: AbortSignal | undefined,
+): Promise<View | QuorateError> {
   try {
     const status = await newMember.status({ signal });
     if (isBetweenRuns(status)) throw new QuorateError('unreachable', `'${status.name}' is starting or stopping`);

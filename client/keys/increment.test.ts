@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { FORMAT, INCREMENT_FORMAT } from '../../node/formats/data-formats.ts';
 import { startTestApi } from '../../node/http-api/testing/start-test-api.ts';
-import { PATIENT } from '../../node/server/testing/test-cluster.ts';
+import { LONG_TIMEOUT } from '../../node/server/testing/test-cluster.ts';
 import { BY_MEMBER } from '../../node/store/cluster/auth/proposer.ts';
 import { until } from '../../test/harness/until.ts';
 import { isMarkedLease, randomMarkedLeaseId } from '../api/marked-leases.ts';
@@ -143,7 +143,7 @@ test('at the lease limit, an open window continues to count, but no new one star
     max: null,
     expiry: { id: randomMarkedLeaseId(), ttlSeconds: 600 },
   } as const;
-  await assert.rejects(member.machine.member.propose(increment, { ...PATIENT, proposer: BY_MEMBER }), {
+  await assert.rejects(member.machine.member.propose(increment, { ...LONG_TIMEOUT, proposer: BY_MEMBER }), {
     code: 'overloaded',
   });
 });
@@ -152,7 +152,7 @@ test('a full quota refuses only the increments that add a key or a digit', async
   const { client, member } = await start(t);
   await client.put('q/a', '8');
   const quota = { kind: 'SetLimit', prefix: Buffer.from('q/'), keys: 1, bytes: 4, writesPerSecond: null } as const;
-  await member.machine.member.propose(quota, { ...PATIENT, proposer: BY_MEMBER });
+  await member.machine.member.propose(quota, { ...LONG_TIMEOUT, proposer: BY_MEMBER });
   await until('the usage', async () => member.store.usage.prefixes[0]?.usage);
   assert.equal((await client.increment('q/a')).value, 9);
   for (const key of ['q/a', 'q/b']) await assert.rejects(client.increment(key), { code: 'limit_reached' });

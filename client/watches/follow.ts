@@ -92,12 +92,12 @@ async function* states(
   });
   /** The yielded keys, while a gap has left them in doubt. */
   let unverified: Items | null = null;
-  for (let hasBegun = false; !isOver();) {
+  for (let hasStarted = false; !isOver();) {
     try {
       // Identify the history first, so that the watch also notices a cluster that is replaced during the read.
       const { history } = await readCursor(caller, options, call());
       const { items, revision, isUnchanged } = await read(caller, selection, call(), unverified);
-      hasBegun = true;
+      hasStarted = true;
       unverified = null;
       const verify = async (atRevision: number): Promise<void> => {
         unverified = items;
@@ -125,7 +125,7 @@ async function* states(
       if (isOver()) return;
       if (error instanceof QuorateError && OUTDATED.has(error.code)) continue;
       // Like a watch, this retries unavailable members indefinitely, but only after the first successful read.
-      if (!hasBegun || !isOutage(error, connection.isEstablished)) throw error;
+      if (!hasStarted || !isOutage(error, connection.isEstablished)) throw error;
       await waitMs(PAUSE_MS, signal).catch(() => undefined);
     }
   }

@@ -5,7 +5,7 @@ import test from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { until } from '../../test/harness/until.ts';
 import { Http1Output } from '../http2/http1-output.ts';
-import { PATIENT } from '../server/testing/test-cluster.ts';
+import { LONG_TIMEOUT } from '../server/testing/test-cluster.ts';
 import { BY_MEMBER } from '../store/cluster/auth/proposer.ts';
 import { put } from '../store/testing/store-under-test.ts';
 import { startTestEtcd, type TestEtcd } from './testing/start-test-etcd.ts';
@@ -24,7 +24,7 @@ for (const [kind, open] of Object.entries(kinds)) {
   test(`${kind} skip iterations of the event loop after an event that is slow to send`, async (t) => {
     const etcd = await startTestEtcd(t);
     const { member } = etcd;
-    const write = () => member.propose(put('jobs/1', 'v'), { ...PATIENT, proposer: BY_MEMBER });
+    const write = () => member.propose(put('jobs/1', 'v'), { ...LONG_TIMEOUT, proposer: BY_MEMBER });
     await write();
     const responses = await Promise.all(Array.from({ length: STREAMS }, () => open(etcd)));
     await until(() => member.watchesOpen === STREAMS);

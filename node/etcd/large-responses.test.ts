@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
 import test, { type TestContext } from 'node:test';
-import { PATIENT } from '../server/testing/test-cluster.ts';
+import { LONG_TIMEOUT } from '../server/testing/test-cluster.ts';
 import { BY_MEMBER } from '../store/cluster/auth/proposer.ts';
 import { put } from '../store/testing/store-under-test.ts';
 import type { Command } from '../store/types.ts';
@@ -29,7 +29,7 @@ const REWRITE = {
 async function filled(t: TestContext): Promise<TestEtcd> {
   const etcd = await startTestEtcd(t);
   const propose = (command: Command): Promise<unknown> =>
-    etcd.member.propose(command, { ...PATIENT, proposer: BY_MEMBER });
+    etcd.member.propose(command, { ...LONG_TIMEOUT, proposer: BY_MEMBER });
   await propose({ kind: 'LeaseGrant', id: LEASE, ttlSeconds: 3600 });
   await propose(put('z', 'old'));
   for (let from = 0; from < PAIRS.length; from += 100) {
@@ -110,7 +110,7 @@ test('a long list of leases is complete', async (t) => {
   const { member, call, request } = await startTestEtcd(t);
   const ids = Array.from({ length: 1001 }, (_, n) => BigInt(n + 1));
   for (const id of ids)
-    await member.propose({ kind: 'LeaseGrant', id, ttlSeconds: 3600 }, { ...PATIENT, proposer: BY_MEMBER });
+    await member.propose({ kind: 'LeaseGrant', id, ttlSeconds: 3600 }, { ...LONG_TIMEOUT, proposer: BY_MEMBER });
   assert.deepEqual(
     (await call('Lease/LeaseLeases', 'LeaseLeasesRequest', {}))['leases'],
     ids.map((ID) => ({ ID })),
@@ -125,7 +125,8 @@ test('stalled readers get the values of their revision, although those are overw
   const etcd = await startTestEtcd(t);
   const writeAll = async (round: number): Promise<string[][]> => {
     const pairs = KEYS.slice(0, 60).map((key, n) => [key, `${round}.${n} `.repeat(12_000)] as const);
-    for (const [key, value] of pairs) await etcd.member.propose(put(key, value), { ...PATIENT, proposer: BY_MEMBER });
+    for (const [key, value] of pairs)
+      await etcd.member.propose(put(key, value), { ...LONG_TIMEOUT, proposer: BY_MEMBER });
     return pairs.map((pair) => [...pair]);
   };
   const path = '/v1/kv?prefix=k';

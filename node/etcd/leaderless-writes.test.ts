@@ -3,7 +3,7 @@ import { type TestContext, test } from 'node:test';
 import { RequestError } from '../../platform/runtime/request-error.ts';
 import { until } from '../../test/harness/until.ts';
 import { testMemberOn } from '../http-api/testing/test-member.ts';
-import { PATIENT, startWithFollower } from '../server/testing/test-cluster.ts';
+import { LONG_TIMEOUT, startWithFollower } from '../server/testing/test-cluster.ts';
 import { BY_MEMBER } from '../store/cluster/auth/proposer.ts';
 import type { Message } from './testing/grpc-client.ts';
 import { startTestEtcd, type TestEtcd } from './testing/start-test-etcd.ts';
@@ -96,7 +96,7 @@ test('a retried transaction applies once through a partition and a leader change
   const retried = outcomeOf(etcd, putting('retried'));
   await until(() => writes.pendingCount === 1);
   const successor = [1, 2, 3].find((id) => id !== follower.id && id !== first.replica!.id)!;
-  await first.transferLeader(successor, { ...PATIENT, proposer: BY_MEMBER });
+  await first.transferLeader(successor, { ...LONG_TIMEOUT, proposer: BY_MEMBER });
   network.heal();
   assert.equal(await retried, '0');
   const { kvs } = await etcd.call('KV/Range', 'RangeRequest', { key: Buffer.from('retried') });

@@ -147,8 +147,8 @@ function deferAcknowledgement(state: FollowerState, index: number): void {
  * Acknowledges the committed entries that the leader has proved to have too. It may lack the others: a vote message can
  * report a commit of a later term without raising this member's term (election.ts).
  */
-function acknowledgeCommitted(core: Core, to: MemberId, provedIndex: number, hint?: Position): void {
-  acknowledge(core, to, Math.min(core.log.committed, provedIndex), hint);
+function acknowledgeCommitted(core: Core, to: MemberId, verifiedIndex: number, hint?: Position): void {
+  acknowledge(core, to, Math.min(core.log.committed, verifiedIndex), hint);
 }
 
 /**

@@ -49,7 +49,7 @@ export class ReadRounds {
   }
 
   /** All reads that are not yet confirmed. */
-  unanswered(): readonly Read[] {
+  outstanding(): readonly Read[] {
     return [...this.#rounds.flatMap(({ reads }) => reads), ...this.#waiting];
   }
 }

@@ -178,7 +178,7 @@ function requestOf(cluster: Cluster, id: number, requestId = 1): Message {
   return cluster.outputOf(id).find(({ kind }) => kind === 'ReadIndexRequest')!;
 }
 
-const isAnsweredAtOnce = (cluster: Cluster, request: Message): boolean =>
+const isServedAtOnce = (cluster: Cluster, request: Message): boolean =>
   cluster.responsesTo(request).some(({ kind }) => kind === 'ReadIndexResponse');
 
 test('a request needs no round exactly if its sender and the leader are a quorum of both halves', () => {
@@ -196,7 +196,7 @@ test('a request needs no round exactly if its sender and the leader are a quorum
   for (const [voters, leaving, learners, isQuorum] of cases) {
     const cluster = new Cluster({ voters: [1, 2, 3, 4, 5] });
     cluster.elect(1).raft.applyConfiguration(2, { voters, leaving, learners });
-    assert.equal(isAnsweredAtOnce(cluster, requestOf(cluster, 2)), isQuorum, JSON.stringify({ voters, leaving }));
+    assert.equal(isServedAtOnce(cluster, requestOf(cluster, 2)), isQuorum, JSON.stringify({ voters, leaving }));
   }
 });
 
@@ -204,7 +204,7 @@ test('a request waits until the leader has committed in its term', () => {
   const cluster = new Cluster(THREE);
   cluster.isLost = ({ kind }) => kind === 'AppendResponse';
   cluster.elect(1);
-  assert.equal(isAnsweredAtOnce(cluster, requestOf(cluster, 2)), false);
+  assert.equal(isServedAtOnce(cluster, requestOf(cluster, 2)), false);
   cluster.heal();
   cluster.tick(2);
   assert.deepEqual(responded(cluster), [[1, 2]]);
@@ -218,7 +218,7 @@ test('a request waits while the leader withholds a configuration', () => {
   cluster.changeTo(1, { voters: [2], learners: [] });
   cluster.settle();
   assert.equal(cluster.member(1).raft.status().commit, 3);
-  assert.equal(isAnsweredAtOnce(cluster, request), false);
+  assert.equal(isServedAtOnce(cluster, request), false);
 });
 
 test('a request of an earlier term is ignored after leadership has moved away and back', () => {
@@ -229,7 +229,7 @@ test('a request of an earlier term is ignored after leadership has moved away an
     cluster.leader()!.raft.transferLeadership(to);
     cluster.settle();
     assert.equal(cluster.leader()!.id, to);
-    assert.equal(isAnsweredAtOnce(cluster, request), false);
+    assert.equal(isServedAtOnce(cluster, request), false);
   }
 });
 

@@ -141,7 +141,7 @@ function becomeCandidateOf(core: Core, role: CandidateState['role'], reason: Ele
 /** Drops the leader's own reads. Followers drop their forwarded reads when they see the leader change. */
 function endLeadership(core: Core, leader: LeaderState, why: StepDownReason): void {
   core.withheld = withheldAfter(core, leader);
-  for (const read of leader.reads.unanswered()) {
+  for (const read of leader.reads.outstanding()) {
     if (read.from === core.id) core.outbox.droppedReads.push(read.requestId);
   }
   core.outbox.events.push({ kind: 'SteppedDown', term: core.term, why });

@@ -18,9 +18,9 @@ export async function lockOwnDirectory(directory: string, { etcdImport }: Config
   }
   const hasIdentity = existsSync(join(directory, 'identity'));
   // A repeated import removes the fingerprint first, but keeps the identity.
-  const hasBegunImport =
+  const hasStartedImport =
     existsSync(join(directory, FINGERPRINT_NAME)) || (hasIdentity && etcdDataProblem(directory) !== null);
-  if (etcdImport === null && hasBegunImport) {
+  if (etcdImport === null && hasStartedImport) {
     await (await import('../migration/import-etcd.ts')).assertImportFinished(directory);
   }
   const hasDataToImport = etcdImport !== null && hasEtcdData(etcdImport.dataDirectory);

@@ -4,13 +4,13 @@ import { test } from 'node:test';
 import { RequestError } from '../../platform/runtime/request-error.ts';
 import { until } from '../../test/harness/until.ts';
 import type { LocalMember } from '../server/member.ts';
-import { PATIENT, startTestCluster, type TestMachine } from '../server/testing/test-cluster.ts';
+import { LONG_TIMEOUT, startTestCluster, type TestMachine } from '../server/testing/test-cluster.ts';
 import { BY_MEMBER } from '../store/cluster/auth/proposer.ts';
 import type { LeaseId } from '../store/types.ts';
 import type { ClientPort } from './client-port.ts';
 import { shutDown } from './shut-down.ts';
 
-const OPTIONS = { ...PATIENT, proposer: BY_MEMBER };
+const OPTIONS = { ...LONG_TIMEOUT, proposer: BY_MEMBER };
 const HOUR_MS = 3_600_000;
 const [RENEWED, IDLE] = [7n, 8n];
 

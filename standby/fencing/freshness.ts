@@ -24,7 +24,7 @@ export async function readFreshness(
   standbyId: string,
   wallMs: number,
 ): Promise<Freshness> {
-  if (role !== null) return judgeRole(role, standbyId, wallMs);
+  if (role !== null) return freshnessOfRole(role, standbyId, wallMs);
   if (await connection.isFenced()) {
     return {
       kind: 'Outdated',
@@ -40,7 +40,7 @@ export async function readFreshness(
   };
 }
 
-function judgeRole(role: SourceRole, standbyId: string, wallMs: number): Freshness {
+function freshnessOfRole(role: SourceRole, standbyId: string, wallMs: number): Freshness {
   // After an interrupted switchover to this standby, neither cluster accepts writes.
   if (role.source === null || role.source === standbyId) return { kind: 'Current' };
   const { state, synced } = replicationOf(role);

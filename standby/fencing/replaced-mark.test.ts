@@ -9,7 +9,7 @@ import { AuthApi } from '../../client/gateway/auth-api.ts';
 import { createClient } from '../../client/index.ts';
 import { readLogChunks } from '../../node/data-directory/log/chunk-codec.ts';
 import { startTestEtcd } from '../../node/etcd/testing/start-test-etcd.ts';
-import { PATIENT, startWithFollower } from '../../node/server/testing/test-cluster.ts';
+import { LONG_TIMEOUT, startWithFollower } from '../../node/server/testing/test-cluster.ts';
 import { changeAuth, ENABLE } from '../../node/server/testing/test-users.ts';
 import { BY_MEMBER } from '../../node/store/cluster/auth/proposer.ts';
 import { etcdClusterId } from '../../node/store/cluster/etcd-ids.ts';
@@ -221,13 +221,13 @@ test('the log of a replaced cluster ends after its last write, and the archiver 
 test('a lagging member refuses a read that arrived before the mark did, and ends its watches', async (t) => {
   const { leader, follower, network } = await startWithFollower(t);
   const change = (change: ReplicationChange) =>
-    leader.propose({ kind: 'Replicate', change, wallMs: 0 }, { ...PATIENT, proposer: BY_MEMBER });
-  await follower.member.readBarrier(PATIENT);
+    leader.propose({ kind: 'Replicate', change, wallMs: 0 }, { ...LONG_TIMEOUT, proposer: BY_MEMBER });
+  await follower.member.readBarrier(LONG_TIMEOUT);
   const watch = await follower.member.watch({ key: KEY, rangeEnd: null, startRevision: 0, returnPrevious: false });
   network.links.set(follower.id, 'Lagging');
   await change({ kind: 'Fence', cluster: etcdClusterId(leader.position()), successor: SUCCESSOR, attempt: 1 });
   await change({ kind: 'TrustProcess', epoch: 1, process: replacementNote(SUCCESSOR, 1) });
-  const reading = follower.member.leases({ ...PATIENT, consistency: 'linearizable' });
+  const reading = follower.member.leases({ ...LONG_TIMEOUT, consistency: 'linearizable' });
   network.heal();
   await assert.rejects(reading, REPLACED);
   await assert.rejects(async () => nextBatch(watch), REPLACED);

@@ -5,7 +5,7 @@ import { createClient, register, withLock } from '../../client/index.ts';
 import { nodeFetch } from '../../client/node/index.ts';
 import { startTestApi } from '../../node/http-api/testing/start-test-api.ts';
 import { testMemberOn } from '../../node/http-api/testing/test-member.ts';
-import { PATIENT, startTestCluster } from '../../node/server/testing/test-cluster.ts';
+import { LONG_TIMEOUT, startTestCluster } from '../../node/server/testing/test-cluster.ts';
 import { maxLeases } from '../../node/server/write-admission/lease-limit.ts';
 import { BY_MEMBER } from '../../node/store/cluster/auth/proposer.ts';
 import { until } from '../harness/until.ts';
@@ -18,7 +18,7 @@ async function start(t: TestContext, size: number) {
   const apis = await Promise.all(machines.map((machine) => startTestApi(t, { member: testMemberOn(machine) })));
   const leader = machines.find(({ member }) => member.replica!.leader.isSelf)!;
   const endpoints = apis.filter(({ member }) => size === 1 || member.machine !== leader).map(({ url }) => url);
-  const connect = () => createClient({ endpoints, fetch: nodeFetch(), ...PATIENT });
+  const connect = () => createClient({ endpoints, fetch: nodeFetch(), ...LONG_TIMEOUT });
   return { machines, network, leader, connect };
 }
 
@@ -38,7 +38,7 @@ test('refreshes leave one lease per key, also when the leader fails, and each ha
 
   const successor = machines.find((one) => one !== leader && one.member.replica!.leader.isSelf)!;
   for (const { id } of await client.leases())
-    assert.ok((await successor.member.timeToLive(BigInt(id), PATIENT)).remainingMs > 0.9 * TTL_MS);
+    assert.ok((await successor.member.timeToLive(BigInt(id), LONG_TIMEOUT)).remainingMs > 0.9 * TTL_MS);
   network.heal();
 });
 
@@ -60,7 +60,7 @@ test('at the lease limit, refreshes, locks and registrations work, and new expir
   const { leader, connect } = await start(t, 1);
   const { member } = leader;
   await connect().put('sessions/42', 'old', TTL);
-  const grant = () => member.propose({ kind: 'LeaseGrant', id: 0n, ...TTL }, { ...PATIENT, proposer: BY_MEMBER });
+  const grant = () => member.propose({ kind: 'LeaseGrant', id: 0n, ...TTL }, { ...LONG_TIMEOUT, proposer: BY_MEMBER });
   for (let left = maxLeases(member.admission.memory.limitBytes) - 1; left > 0; left -= 500)
     await Promise.all(Array.from({ length: Math.min(left, 500) }, grant));
 

@@ -13,8 +13,8 @@ import { tlsFetch } from '../../client/tls.ts';
 import type { RaftClusterSpecInput } from '../../operator/api/types.ts';
 import { lastRelease } from '../../tools/release/releases.ts';
 import { releasedTree } from '../upgrade/released-tree.ts';
-import { assertDataIsThere, writeData } from '../upgrade/sample-data.ts';
-import { assertUsersAreThere, enableUsers } from '../upgrade/sample-users.ts';
+import { assertHasData, writeData } from '../upgrade/sample-data.ts';
+import { assertHasUsers, enableUsers } from '../upgrade/sample-users.ts';
 import { eventually, type Kubectl } from './kubectl.ts';
 import { installOperator } from './operator.ts';
 import { forwardPort } from './port-forward.ts';
@@ -95,9 +95,9 @@ test(`chart, operator and members of ${lastRelease.version} are upgraded under l
     before.map(({ status }) => status.clusterID),
   );
   await traffic.verify();
-  for (const pod of ['db-0', 'db-1', 'db-2']) await assertDataIsThere(await clientOf(t, first, pod), kept);
+  for (const pod of ['db-0', 'db-1', 'db-2']) await assertHasData(await clientOf(t, first, pod), kept);
   const { endpoint, fetch } = await secureAccess(t, withUsers);
-  await assertUsersAreThere(endpoint, fetch);
+  await assertHasUsers(endpoint, fetch);
   assert.deepEqual(await imagesOf(first), [image, image, image]);
   assert.deepEqual(await imagesOf(withUsers), [image]);
 

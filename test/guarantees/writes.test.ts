@@ -10,7 +10,7 @@ import { calls, key } from '../../node/etcd/testing/every-call.ts';
 import type { Message } from '../../node/etcd/testing/grpc-client.ts';
 import { readEvents } from '../../node/http-api/testing/read-events.ts';
 import type { LocalMember } from '../../node/server/member.ts';
-import { PATIENT, startTestCluster, startWithFollower } from '../../node/server/testing/test-cluster.ts';
+import { LONG_TIMEOUT, startTestCluster, startWithFollower } from '../../node/server/testing/test-cluster.ts';
 import { proposeAsRoot } from '../../node/server/testing/test-users.ts';
 import { BY_MEMBER } from '../../node/store/cluster/auth/proposer.ts';
 import { RequestError } from '../../platform/runtime/request-error.ts';
@@ -117,7 +117,7 @@ test('a command with a condition changes nothing unless the condition holds', as
 
 test('a rewind or an import overwrites no key that has changed since it was read', async (t) => {
   const { url, quorate } = await startAlone(t);
-  const client = createClient({ endpoints: [url], timeoutMs: PATIENT.timeoutMs });
+  const client = createClient({ endpoints: [url], timeoutMs: LONG_TIMEOUT.timeoutMs });
   for (const value of ['read', 'changed']) await quorate(`put k ${value}`);
   // The largest value does not fit into a transaction.
   const states = [1, MAX_BYTES - 1].map((length) => ({ valueBytes: Buffer.alloc(length), lease: null }));
@@ -132,10 +132,10 @@ test('a command changes no membership that has changed since it was read', async
   const { member, quorate } = await startAlone(t);
   const addLearner = (id: number) => {
     const learner = { name: `m${id}`, peerAddress: `127.0.0.1:${id}`, incarnation: String(id).repeat(32) };
-    return member.changeMembership({ kind: 'AddLearner', ...learner }, null, { ...PATIENT, proposer: BY_MEMBER });
+    return member.changeMembership({ kind: 'AddLearner', ...learner }, null, { ...LONG_TIMEOUT, proposer: BY_MEMBER });
   };
   await addLearner(2);
-  const read = await member.cluster(PATIENT);
+  const read = await member.cluster(LONG_TIMEOUT);
   await addLearner(3);
   t.mock.method(member, 'cluster', async () => read);
   for (const line of ['member remove 2', 'member replace-voters 1'])
@@ -199,7 +199,7 @@ test('a lease lasts for its TTL after a renewal on any API and member, and then 
   const leader = machines.find(({ member }) => member.replica!.leader.isSelf)!;
   const follower = machines.find((one) => one !== leader)!;
   const ttlMs = 3_600_000;
-  const remainingMs = async (): Promise<number> => (await leader.member.timeToLive(7n, PATIENT)).remainingMs;
+  const remainingMs = async (): Promise<number> => (await leader.member.timeToLive(7n, LONG_TIMEOUT)).remainingMs;
   await proposeAsRoot(leader.member, { kind: 'LeaseGrant', id: 7n, ttlSeconds: ttlMs / 1000 });
   const members = [await connect(t, leader.member), await connect(t, follower.member)];
   const { quorate } = members[0]!;

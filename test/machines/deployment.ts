@@ -43,13 +43,13 @@ export async function startSingleMember(member: Machine): Promise<void> {
  * the password `secret`.
  */
 export async function addPasswordUsers(admin: Machine): Promise<void> {
-  const answerPrompts = (command: string): string =>
+  const respondToPrompts = (command: string): string =>
     command
       .replace(/user (?:passwd root|add me)/, '$& --new-password-file password')
       .replace(/--user \w+/, '$& --password-file password');
   const lines = new Section('docs/guides/users.md', 'Enable authentication').lines();
   await admin.run('echo secret >password');
-  await admin.follow(withLongTimeouts(lines.map((line) => ({ ...line, text: answerPrompts(line.text) }))));
+  await admin.follow(withLongTimeouts(lines.map((line) => ({ ...line, text: respondToPrompts(line.text) }))));
 }
 
 /** A busy machine may exceed the CLI's default of five seconds. */

@@ -18,7 +18,7 @@ export const INJECTED_BUGS: readonly InjectedBug[] = [
     scenario: 'commitFromLaterTermTest',
     invariant: 'matchIndexesAreTrue',
     model: { find: 'min(m.commit, max(commit, lastNew))', replace: 'm.commit' },
-    core: { file: 'follower.ts', find: 'Math.min(core.log.committed, provedIndex)', replace: 'core.log.committed' },
+    core: { file: 'follower.ts', find: 'Math.min(core.log.committed, verifiedIndex)', replace: 'core.log.committed' },
   },
   {
     name: 'confirms an announcement before it is durable',

@@ -16,7 +16,7 @@ const LEASED_KEYS = 1_000_000;
 const ALL_KEYS = LEASED_KEYS * 1.25;
 const KEYS_PER_TXN = 125;
 const WRITERS = 8;
-const PATIENT = { timeoutMs: 600_000 };
+const LONG_TIMEOUT = { timeoutMs: 600_000 };
 
 type Response = { header: { revision: string }; count?: string; ID?: string; TTL?: string };
 
@@ -77,7 +77,7 @@ test('a lease of a million scattered keys ends in one revision within 256 MiB, d
       const newest = readdirSync(directory).filter((name) => /^\d+\.log$/.test(name));
       return logs.add(newest.toSorted().at(-1)!).size >= 4;
     },
-    PATIENT,
+    LONG_TIMEOUT,
   );
   t.diagnostic(assertWithinLimit(member, 'before the crash'));
   await cluster.kill(member);
@@ -96,7 +96,7 @@ test('a lease of a million scattered keys ends in one revision within 256 MiB, d
       assert.deepEqual(found, before);
       return null;
     },
-    { ...PATIENT, retryOnError: true },
+    { ...LONG_TIMEOUT, retryOnError: true },
   );
   const seconds = (performance.now() - startMs) / 1000;
   t.diagnostic(`recovery: ${seconds.toFixed(1)} s, with ${usageOf(member.process.pid!).cpuSeconds} s of CPU time`);

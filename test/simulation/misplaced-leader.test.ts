@@ -11,8 +11,8 @@ const FIVE = { founders: 5, machines: 5 };
 const ENOUGH_ROUNDS = 20;
 
 function moveToOtherRegion({ cluster }: Scenario, ...machines: Machine[]): void {
-  const isThere = (address: string): boolean => machines.some((machine) => machine.address === address);
-  cluster.network.distanceMs = (from, to) => (isThere(from) === isThere(to) ? 0 : 15);
+  const isInSite = (address: string): boolean => machines.some((machine) => machine.address === address);
+  cluster.network.distanceMs = (from, to) => (isInSite(from) === isInSite(to) ? 0 : 15);
 }
 
 /** Waits, and returns the reasons of all handovers so far. */

@@ -16,7 +16,7 @@ import { World } from './world.ts';
 /** The longest time for one step of a scenario, in simulated time. */
 const MAX_WAIT_MS = 60_000;
 export const ELECTION_TIMEOUT_MS = 300;
-const LOOK_EVERY_MS = 0.2;
+const POLL_INTERVAL_MS = 0.2;
 
 const QUIET_THRESHOLDS: LocalThresholds = {
   ...THRESHOLDS,
@@ -116,7 +116,7 @@ export class Scenario {
     while (!holds()) {
       if (world.nowMs > untilMs)
         throw new Error(`not within ${MAX_WAIT_MS} ms: ${what}\n${world.trace.lastLines(40).join('\n')}`);
-      await sleep(world, LOOK_EVERY_MS);
+      await sleep(world, POLL_INTERVAL_MS);
     }
   }
 

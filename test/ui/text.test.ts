@@ -11,9 +11,9 @@ const { compareValues } = (await import(import.meta.resolve('../../node/console/
     origin?: Uint8Array,
   ): { count: number; theirCount: number; lines: string[] } | null;
 };
-const { visible, tellApart } = (await import(import.meta.resolve('../../node/console/text/visible-text.js'))) as {
+const { visible, disambiguate } = (await import(import.meta.resolve('../../node/console/text/visible-text.js'))) as {
   visible(text: string): string;
-  tellApart(names: string[]): string[];
+  disambiguate(names: string[]): string[];
 };
 
 const compare = (older: string, newer: string) => compareValues(Buffer.from(older), Buffer.from(newer))?.lines ?? null;
@@ -100,6 +100,6 @@ test('the same characters are escaped anywhere else', () => {
 });
 
 test('names that differ only in invisible characters are spelled out', () => {
-  const shown = tellApart(['❤', '❤\ufe0f', '⚠\ufe0f', '山 田', '山\u3000田']);
+  const shown = disambiguate(['❤', '❤\ufe0f', '⚠\ufe0f', '山 田', '山\u3000田']);
   assert.deepEqual(shown, ['❤', '❤\\u{fe0f}', '⚠\ufe0f', '山 田', '山\\u{3000}田']);
 });

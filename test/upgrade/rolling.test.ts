@@ -8,8 +8,8 @@ import { LocalCluster, type Member } from '../harness/local-cluster.ts';
 import { until } from '../harness/until.ts';
 import { Load } from '../processes/load.ts';
 import { programOf, releasedTree } from './released-tree.ts';
-import { assertDataIsThere, writeData } from './sample-data.ts';
-import { administrator, assertUsersAreThere, enableUsers, hashOfKeys } from './sample-users.ts';
+import { assertHasData, writeData } from './sample-data.ts';
+import { administrator, assertHasUsers, enableUsers, hashOfKeys } from './sample-users.ts';
 
 test(`members of ${lastRelease.version} are upgraded and rolled back one by one under load`, async (t) => {
   const released = programOf(await releasedTree(lastRelease));
@@ -25,8 +25,8 @@ test(`members of ${lastRelease.version} are upgraded and rolled back one by one 
   const assertNothingIsLost = async (): Promise<void> => {
     await assertSameKeys(client, cluster, members);
     for (const { url } of members) {
-      await assertDataIsThere(client.at(url), kept);
-      await assertUsersAreThere(url);
+      await assertHasData(client.at(url), kept);
+      await assertHasUsers(url);
       assert.equal((await client.at(url).status()).cluster_format, FORMAT);
     }
   };

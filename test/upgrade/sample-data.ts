@@ -59,16 +59,16 @@ export async function writeData(client: Client): Promise<KeptData> {
 }
 
 /** Checks the data and its history. It changes nothing and renews no lease, so it can be called repeatedly. */
-export async function assertDataIsThere(client: Client, kept: KeptData): Promise<void> {
-  await assertNewestDataIsThere(client, kept);
+export async function assertHasData(client: Client, kept: KeptData): Promise<void> {
+  await assertHasNewestData(client, kept);
   for (const [revision, state] of kept.states) assert.deepEqual(await stateAt(client, revision), state);
   assert.deepEqual(await changesBetween(client, kept.compacted + 1, kept.last), kept.changes);
   await assert.rejects(client.get(`${PREFIX}overwritten`, { revision: kept.compacted - 1 }), CompactedError);
 }
 
 /** Checks only the latest data, because a restored backup has no history. */
-export async function assertNewestDataIsThere(client: Client, kept: KeptData): Promise<void> {
-  await assertKeysAreThere(client, kept);
+export async function assertHasNewestData(client: Client, kept: KeptData): Promise<void> {
+  await assertHasKeys(client, kept);
   const passedSeconds = Math.ceil((Date.now() - kept.grantedAtMs) / 1000);
   for (const { id, ttlSeconds } of LEASES) {
     const lease = await client.lease(id, { keys: true });
@@ -83,7 +83,7 @@ export async function assertNewestDataIsThere(client: Client, kept: KeptData): P
 }
 
 /** Checks only the latest keys, because a standby does not copy the results of idempotent requests. */
-export async function assertKeysAreThere(client: Client, kept: KeptData): Promise<void> {
+export async function assertHasKeys(client: Client, kept: KeptData): Promise<void> {
   assert.deepEqual(await stateAt(client), kept.states.get(kept.last));
 }
 

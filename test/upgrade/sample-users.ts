@@ -37,7 +37,7 @@ export function administrator(endpoints: readonly string[]): Client {
   return createClient({ endpoints, user: ROOT.name, password: ROOT.password });
 }
 
-export async function assertUsersAreThere(endpoint: string, send: typeof fetch = fetch): Promise<void> {
+export async function assertHasUsers(endpoint: string, send: typeof fetch = fetch): Promise<void> {
   const anybody = createClient({ endpoints: [endpoint], fetch: send });
   await assert.rejects(anybody.get(`${READABLE}notice`), { code: 'unauthenticated' });
   await assert.rejects(tokenOf(endpoint, { ...READER, password: 'wrong' }, send), /invalid user ID or password/);

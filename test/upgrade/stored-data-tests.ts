@@ -11,7 +11,7 @@ import { LocalCluster } from '../harness/local-cluster.ts';
 import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { until } from '../harness/until.ts';
 import { copyKeys, copyStandbys, hasStandbys } from './released-data.ts';
-import { assertDataIsThere, assertKeysAreThere, assertNewestDataIsThere } from './sample-data.ts';
+import { assertHasData, assertHasKeys, assertHasNewestData } from './sample-data.ts';
 
 type Check = (client: Client, url: string) => Promise<void>;
 
@@ -22,8 +22,8 @@ export function testStoredFormats(release: Release): void {
     test(`a data directory and a snapshot of ${name} open in format ${format}`, async () => {
       await using directory = await temporaryDirectory();
       const kept = await copyKeys(release, format, directory.path);
-      await open(join(directory.path, 'data'), (client) => assertDataIsThere(client, kept));
-      await restore(join(directory.path, 'snapshot'), (client) => assertNewestDataIsThere(client, kept));
+      await open(join(directory.path, 'data'), (client) => assertHasData(client, kept));
+      await restore(join(directory.path, 'snapshot'), (client) => assertHasNewestData(client, kept));
     });
   }
 }
@@ -45,7 +45,7 @@ async function switchOver(release: Release, from: string, to: string): Promise<v
       assert.match(await refused.text(), /"code":"(follower|replaced)"/);
       await source.put('upgraded', 'x');
       await succeed(['follow', sourceUrl, `--endpoints=${standbyUrl}`, '--switchover']);
-      await assertKeysAreThere(standby, kept);
+      await assertHasKeys(standby, kept);
       assert.equal((await standby.get('upgraded'))?.value, 'x');
       await standby.put('promoted', 'x');
       await assert.rejects(source.put('stale', 'x'), { code: 'replaced' });

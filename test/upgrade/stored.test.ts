@@ -17,8 +17,8 @@ import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { until } from '../harness/until.ts';
 import { unpackFiles } from './packed-files.ts';
 import { captureOf, hasArchives, hasQuotas, QUOTA_PREFIX } from './released-data.ts';
-import { assertDataIsThere, assertNewestDataIsThere, type KeptData } from './sample-data.ts';
-import { administrator, assertUsersAreThere, enableAuthentication } from './sample-users.ts';
+import { assertHasData, assertHasNewestData, type KeptData } from './sample-data.ts';
+import { administrator, assertHasUsers, enableAuthentication } from './sample-users.ts';
 
 for (const release of releases) {
   test(`the stored data of ${releaseName(release)} opens whole`, async (t) => {
@@ -29,7 +29,7 @@ for (const release of releases) {
     await t.test('the data directory', async (part) => {
       const { url } = await runMember(part, await nodeConfig({ 'data-dir': join(directory.path, 'data') }));
       const client = administrator([url]);
-      await assertDataIsThere(client, kept);
+      await assertHasData(client, kept);
       await assertRulesApply(release, url);
       await until('the current format', async () => (await client.status()).cluster_format! >= FORMAT);
     });
@@ -50,14 +50,14 @@ async function assertRestores(t: TestContext, release: Release, snapshot: string
   const config = await nodeConfig({ 'data-dir': directory });
   await restoreSnapshot(snapshot, [{ name: 'm1', peerAddress: config.advertisePeer, directory }], () => {});
   const { url } = await runMember(t, config);
-  await assertNewestDataIsThere(createClient({ endpoints: [url] }), kept);
+  await assertHasNewestData(createClient({ endpoints: [url] }), kept);
   await enableAuthentication(url);
   await assertRulesApply(release, url);
 }
 
 /** Checks the users, their permissions and the quota. */
 async function assertRulesApply(release: Release, url: string): Promise<void> {
-  await assertUsersAreThere(url);
+  await assertHasUsers(url);
   if (hasQuotas(release))
     await assert.rejects(administrator([url]).put(`${QUOTA_PREFIX}second`, 'x'), { code: 'limit_reached' });
 }

@@ -82,7 +82,7 @@ async function mutate({ paths, count, seed, testCount, firstTests, minPercent }:
   const survivors: string[] = [];
   let timeouts = 0;
   for (const mutant of mutants) {
-    const nearest = nearestTests(mutant.file, importers).filter(canJudge).slice(0, testCount);
+    const nearest = nearestTests(mutant.file, importers).filter(canKillMutants).slice(0, testCount);
     const verdict = await sandbox.check(mutant, [...new Set([...firstTests, ...nearest])]);
     if (verdict.kind === 'TimedOut') timeouts++;
     if (verdict.kind !== 'Survived') {
@@ -127,7 +127,7 @@ function isUnder(name: string, prefix: string): boolean {
 }
 
 /** Unit tests and simulations. Real processes are too slow, and a test of injected bugs fails if the source text changes. */
-function canJudge(test: string): boolean {
+function canKillMutants(test: string): boolean {
   const isInProcess = !test.startsWith('test/') || /^test\/(simulation|operator|standby|backups)\//.test(test);
   return isInProcess && !test.includes('bugs') && (readDeclaration(test).needs ?? []).length === 0;
 }

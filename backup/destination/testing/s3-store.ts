@@ -83,8 +83,8 @@ export async function startS3Store(quirks: Quirks = {}): Promise<S3Store> {
       return { status: 204 };
     },
     DeleteObject: ({ key }) => {
-      const wasThere = objects.delete(key);
-      return !wasThere && quirks.missesWhatIsDeleted ? failure(404, 'NoSuchKey') : { status: 204 };
+      const existed = objects.delete(key);
+      return !existed && quirks.missesWhatIsDeleted ? failure(404, 'NoSuchKey') : { status: 204 };
     },
     HeadObject: ({ key }) => {
       const found = objects.get(key);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Gaps, LOOK_EVERY_MS } from './gaps.ts';
+import { Gaps, POLL_INTERVAL_MS } from './gaps.ts';
 
 /** After the first write, at 0 ms. */
 function begun(): Gaps {
@@ -12,7 +12,7 @@ function begun(): Gaps {
 test('reports a gap with its errors, and ignores ordinary pauses', () => {
   const gaps = begun();
   assert.equal(gaps.end(20, 1020), null);
-  for (let ms = 40; ms < 200; ms += LOOK_EVERY_MS) gaps.look(ms);
+  for (let ms = 40; ms < 200; ms += POLL_INTERVAL_MS) gaps.poll(ms);
   gaps.noteError('refused');
   gaps.noteError('refused');
   const gap = { time_ms: 1200, gap_ms: 180, stalled_ms: 0, errors: ['refused'] };
@@ -23,7 +23,7 @@ test('reports a gap with its errors, and ignores ordinary pauses', () => {
 
 test('reports stalls of this process separately', () => {
   const gaps = begun();
-  gaps.look(20);
+  gaps.poll(20);
   gaps.end(30, 30);
   assert.equal(gaps.end(530, 530)?.stalled_ms, 480);
 });

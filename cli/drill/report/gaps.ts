@@ -24,7 +24,7 @@ const SIGNIFICANT_GAP_MS = 250;
 /** An ongoing gap is reported after this long, and again whenever its length doubles. */
 const LASTING_GAP_MS = 1_000;
 /** How often to call `look`. */
-export const LOOK_EVERY_MS = 20;
+export const POLL_INTERVAL_MS = 20;
 const REPORTED_STALL_MS = 50;
 /** Only the longest gaps are kept, because a slow disk causes thousands per hour. */
 const KEPT_GAPS = 20;
@@ -62,8 +62,8 @@ export class Gaps {
    * Detects stalls of this process: a call that comes late adds its delay to the stall time.
    * @param nowMs the monotonic time, here and in the methods below
    */
-  look(nowMs: number): void {
-    const lateMs = nowMs - this.#lookedMs - LOOK_EVERY_MS;
+  poll(nowMs: number): void {
+    const lateMs = nowMs - this.#lookedMs - POLL_INTERVAL_MS;
     if (lateMs >= REPORTED_STALL_MS) this.#stalledMs += Math.min(lateMs, nowMs - this.#endedMs);
     this.#lookedMs = nowMs;
   }
@@ -93,7 +93,7 @@ export class Gaps {
   end(nowMs: number, timeMs: number): Gap | null {
     // After a stall, a response may be processed before the timer fires. Call `look` here, so that the stall counts
     // toward this gap.
-    this.look(nowMs);
+    this.poll(nowMs);
     const gap = this.#until(nowMs, timeMs);
     this.#endedMs = nowMs;
     this.#stalledMs = 0;

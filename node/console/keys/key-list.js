@@ -16,7 +16,7 @@ import { redraw } from '../page/redraw.js';
 import { describeWhitespace } from '../text/bytes-text.js';
 import { keyText } from '../text/key-text.js';
 import { count, keysText } from '../text/numbers.js';
-import { tellApart } from '../text/visible-text.js';
+import { disambiguate } from '../text/visible-text.js';
 import { drawBreadcrumbs } from './breadcrumbs.js';
 import { deleteFolder } from './delete-folder.js';
 import { drawGrants } from './grants.js';
@@ -182,7 +182,7 @@ export class KeyList {
     const { prefix, contains } = this.#place;
     const parent = contains === '' ? prefix.slice(0, prefix.lastIndexOf('/') + 1) : '';
     const isFirst = this.#revisions.size === 0;
-    const names = tellApart(rows.map(({ row }) => keyText('folder' in row ? { key: row.folder } : row, parent)));
+    const names = disambiguate(rows.map(({ row }) => keyText('folder' in row ? { key: row.folder } : row, parent)));
     return rows.map(({ row, lock }, at) => {
       const name = names[at] ?? '';
       if ('folder' in row) return drawFolder(row, name, lock);

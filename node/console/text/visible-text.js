@@ -37,7 +37,7 @@ export function spelledOut(/** @type {string} */ text) {
 }
 
 /** Spells out the names that differ from another one only in invisible characters. @param {string[]} names */
-export function tellApart(names) {
+export function disambiguate(names) {
   const lookOf = (/** @type {string} */ name) => name.replace(/\p{Z}/gu, ' ').replace(invisible, '');
   const alike = Map.groupBy(new Set(names), lookOf);
   return names.map((name) => (alike.get(lookOf(name))?.length === 1 ? name : spelledOut(name)));

@@ -14,7 +14,7 @@ const SERVING = 1;
 const NOT_SERVING = 2;
 const SERVICE_UNKNOWN = 3;
 /** Health watches poll, because readiness can change without an event, for example after a period without a leader. */
-const LOOK_EVERY_MS = 500;
+const POLL_INTERVAL_MS = 500;
 
 /** @param services the valid service names, which all report the server's health */
 export function healthMethods(etcd: EtcdContext, services: () => readonly string[]): Methods {
@@ -43,7 +43,7 @@ async function watch(statusNow: () => number, call: Call, send: Send<HealthRespo
       const status = statusNow();
       if (status !== lastSent) void send({ status });
       lastSent = status;
-    }, LOOK_EVERY_MS).unref();
+    }, POLL_INTERVAL_MS).unref();
     const stop = (): void => {
       clearInterval(timer);
       resolve();

@@ -5,7 +5,7 @@ import { ManualClock } from '../../../test/harness/manual-clock.ts';
 import { type TestMember, testMemberOn } from '../../http-api/testing/test-member.ts';
 import { testMover } from '../../http2/testing/test-mover.ts';
 import type { FaultKind } from '../../server/health/policy.ts';
-import { PATIENT, type TestMachine } from '../../server/testing/test-cluster.ts';
+import { LONG_TIMEOUT, type TestMachine } from '../../server/testing/test-cluster.ts';
 import { Call } from '../grpc/call.ts';
 import type { Method, Methods } from '../grpc/method.ts';
 import type { LockCalls } from '../lock-calls.ts';
@@ -74,7 +74,7 @@ export class QueueMember {
       close();
     };
     const { run } = this.#methods[PATHS[rpc]] as Method & { kind: 'Unary' };
-    const call = new Call(request, {}, stream, timeoutMs, PATIENT.timeoutMs);
+    const call = new Call(request, {}, stream, timeoutMs, LONG_TIMEOUT.timeoutMs);
     run(frame(REQUESTS[rpc], message).subarray(FRAME_HEAD_BYTES), call).then(
       () => finish('Granted'),
       () => finish('Failed'),

@@ -43,7 +43,7 @@ export function preconditions(headers: IncomingHttpHeaders, access: Access): Pre
 /** Builds a transaction that atomically writes if the conditions hold, and otherwise reads the key. */
 export function conditionalWrite({ match, noneMatch }: Preconditions, write: Put | DeleteRange): Txn {
   const on: Keys = { key: write.key, rangeEnd: null };
-  const look: TxnOperation = { ...rangeOf(on), keysOnly: true };
+  const readKey: TxnOperation = { ...rangeOf(on), keysOnly: true };
   const isAt = (number: number): Compare => ({ ...on, comparison: 'Equal', target: 'Mod', number });
   const isNotAt = (number: number): Compare => ({ ...on, comparison: 'NotEqual', target: 'Mod', number });
   const compares: Compare[] = [];
@@ -52,10 +52,10 @@ export function conditionalWrite({ match, noneMatch }: Preconditions, write: Put
   else if (match?.length === 1) compares.push(isAt(match[0]!));
   // Compares are combined with AND, so express "one of these revisions" by testing for "none of them" and swapping the
   // branches.
-  else if (match !== null) wanted = { kind: 'Txn', compares: match.map(isNotAt), success: [look], failure: [write] };
+  else if (match !== null) wanted = { kind: 'Txn', compares: match.map(isNotAt), success: [readKey], failure: [write] };
   if (noneMatch === 'Any') compares.push({ ...on, comparison: 'Equal', target: 'Create', number: 0 });
   else if (noneMatch !== null) compares.push(...noneMatch.map(isNotAt));
-  return { kind: 'Txn', compares, success: [wanted], failure: [look] };
+  return { kind: 'Txn', compares, success: [wanted], failure: [readKey] };
 }
 
 /**

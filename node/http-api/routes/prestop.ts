@@ -22,7 +22,7 @@ export type PrestopResponse = { readonly waited_ms: number; readonly quorum_crit
  * no shutdown is coming, so the member becomes ready again.
  */
 const takeBackAfterMs = 10_000;
-const lookEveryMs = 100;
+const POLL_INTERVAL_MS = 100;
 
 /** @param signal a signal that aborts the wait when the caller disconnects */
 export async function prestop(options: PrestopOptions, signal: AbortSignal): Promise<PrestopResponse> {
@@ -35,7 +35,7 @@ export async function prestop(options: PrestopOptions, signal: AbortSignal): Pro
     const looksCritical = async (): Promise<boolean> => !drain.isTogether && mustWait(await status());
     let isCritical = await looksCritical();
     while (waitedMs() < (isCritical ? timeoutMs : shortestMs) && !signal.aborted) {
-      await delay(lookEveryMs, undefined, { signal }).catch(() => undefined);
+      await delay(POLL_INTERVAL_MS, undefined, { signal }).catch(() => undefined);
       isCritical = await looksCritical();
     }
     return { waited_ms: Math.round(waitedMs()), quorum_critical: isCritical };

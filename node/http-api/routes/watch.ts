@@ -101,14 +101,14 @@ function failureOf(exchange: Exchange, error: unknown): RequestError {
  * requests the whole revision again. The `id:` line comes last, because some clients record the ID as soon as they read
  * it, and would then skip the rest of the revision.
  *
- * @param isBegun whether the previous batch has started the event
+ * @param isStarted whether the previous batch has started the event
  */
-function batchFrame(batch: WatchBatch, isBegun: boolean): string {
+function batchFrame(batch: WatchBatch, isStarted: boolean): string {
   const { revision, isContinued = false } = batch;
   if (batch.events.length === 0) return eventFrame('progress', { revision }, revision);
   const json = watchBatchToJson(batch);
-  if (!isBegun && !isContinued) return eventFrame('events', json, revision);
-  const begin = isBegun ? '' : `event: events\ndata: {"revision":${revision},"events":[\n`;
+  if (!isStarted && !isContinued) return eventFrame('events', json, revision);
+  const begin = isStarted ? '' : `event: events\ndata: {"revision":${revision},"events":[\n`;
   const end = isContinued ? ',\n' : `]}\nid: ${revision}\n\n`;
   return `${begin}data: ${JSON.stringify(json.events).slice(1, -1)}${end}`;
 }

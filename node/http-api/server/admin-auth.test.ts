@@ -8,7 +8,7 @@ import path from 'node:path';
 import test, { type TestContext } from 'node:test';
 import { issueClientCertificate } from '../../../operator/certificates/issue.ts';
 import { createTestDirectory } from '../../../test/harness/temporary-directory.ts';
-import { PATIENT } from '../../server/testing/test-cluster.ts';
+import { LONG_TIMEOUT } from '../../server/testing/test-cluster.ts';
 import { BY_MEMBER, clientIn } from '../../store/cluster/auth/proposer.ts';
 import { tokenKeyFrom } from '../../store/cluster/auth/token-key.ts';
 import type { AuthChange } from '../../store/commands/auth-state.ts';
@@ -192,7 +192,10 @@ test('a user certificate grants access to keys but never administration, whether
   const statusOf = async (by: Credentials, call: string): Promise<number> =>
     (await getOverTls(server.address.port, issuingCa.pem, by, call, {})).status;
   const change = async (one: AuthChange): Promise<void> => {
-    const { kind } = await member.propose({ kind: 'ChangeAuth', change: one }, { ...PATIENT, proposer: BY_MEMBER });
+    const { kind } = await member.propose(
+      { kind: 'ChangeAuth', change: one },
+      { ...LONG_TIMEOUT, proposer: BY_MEMBER },
+    );
     assert.equal(kind, 'Auth', JSON.stringify(one));
   };
   assert.deepEqual([await statusOf(app, '/v1/cluster'), await statusOf(admin, '/v1/cluster')], [403, 200]);
@@ -231,7 +234,7 @@ for (const [cluster, tokenKey, certificatePolicy, needsRoot] of [
       return getOverTls(server.address.port, issuingCa.pem, credentials, '/v1/cluster', headers);
     };
     const change = async (one: AuthChange): Promise<void> => {
-      const options = { ...PATIENT, proposer: clientIn(member.auth()) };
+      const options = { ...LONG_TIMEOUT, proposer: clientIn(member.auth()) };
       assert.equal((await member.propose({ kind: 'ChangeAuth', change: one }, options)).kind, 'Auth');
     };
     await change({ kind: 'AddUser', name: 'reader', passwordHash: null });

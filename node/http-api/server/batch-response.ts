@@ -36,7 +36,7 @@ export class BatchResponse {
     this.#requests.push(request);
   }
 
-  hasRoomFor(bodyBytes: number): boolean {
+  hasSpaceFor(bodyBytes: number): boolean {
     return bodyBytes <= MAX_RESULT_BYTES && this.#totalBytes + bodyBytes <= MAX_TOTAL_BYTES;
   }
 

@@ -51,7 +51,7 @@ export class BatchedCall extends Call {
 
   send(status: number, headers: string[], body: string | Buffer | Bytes[]): void {
     const sizeBytes = Array.isArray(body) ? totalBytes(body) : Buffer.byteLength(body);
-    if (!this.#response.hasRoomFor(sizeBytes)) return this.sendEmpty(SEND_SINGLY_STATUS, []);
+    if (!this.#response.hasSpaceFor(sizeBytes)) return this.sendEmpty(SEND_SINGLY_STATUS, []);
     this.clientRequest.responseBytes = sizeBytes;
     this.clientRequest.end(status);
     this.leave();

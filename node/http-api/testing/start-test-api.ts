@@ -88,13 +88,13 @@ export async function startTestApi(t: TestContext, options: TestApiOptions = {})
     },
     authorize,
   );
-  const door = http2 ? { http2: http2(member) } : {};
+  const http2Options = http2 ? { http2: http2(member) } : {};
   const server = await startHttpServer({
     api: before(api),
     listen: { host: '127.0.0.1', port: 0 },
     tls,
     admission: member.admission,
-    ...door,
+    ...http2Options,
   });
   t.after(() => server.close(0));
   const { port } = server.address;

@@ -22,7 +22,7 @@ import { convertEtcdSnapshot } from './from-etcd.ts';
 import { etcdSnapshotOf } from './to-etcd.ts';
 
 /** Exports a store to an etcd snapshot and imports it again. */
-async function thereAndBack(engine: MemoryEngine, directory: string): Promise<Store> {
+async function roundTrip(engine: MemoryEngine, directory: string): Promise<Store> {
   const [file, own] = [join(directory, 'etcd'), join(directory, 'own')];
   await writeFile(file, etcdSnapshotOf(engine));
   await rm(own, { force: true });
@@ -44,7 +44,7 @@ test('a round trip through an etcd snapshot preserves every revision', async (t)
       await subject.store.settle();
       await subject.store.writeBack();
       const { store } = subject;
-      const moved = await thereAndBack(subject.engine, directory);
+      const moved = await roundTrip(subject.engine, directory);
       assert.deepEqual([moved.revision, moved.compactedRevision], [store.revision, store.compactedRevision]);
       const read = async (from: Store, revision: number): Promise<readonly KeyValue[]> =>
         (await from.reads.range(range('\0', '\0', { revision }))).items;
@@ -82,7 +82,7 @@ test('a round trip preserves users, roles and permissions, including users witho
   ];
   await subject.applyAll(changes.map((change) => ({ kind: 'ChangeAuth', change })));
   await subject.store.writeBack();
-  const { isEnabled, revision, users, roles } = (await thereAndBack(subject.engine, directory)).auth;
+  const { isEnabled, revision, users, roles } = (await roundTrip(subject.engine, directory)).auth;
   assert.deepEqual([isEnabled, revision], [true, subject.store.auth.revision]);
   assert.deepEqual(roles, [{ name: 'all', permissions: [ofRange, ofKey] }]);
   assert.deepEqual(
@@ -101,7 +101,7 @@ test('a bumped revision is exported as a final event without a key', async (t) =
   await subject.apply(put('a', '1'));
   await subject.store.writeBack();
   await subject.engine.write(await restoredRows(subject.engine, { clusterId: 'c2', membership: INITIAL_MEMBERS }));
-  const back = await thereAndBack(subject.engine, directory);
+  const back = await roundTrip(subject.engine, directory);
   const revisions = await withEtcdSnapshot(join(directory, 'etcd'), async ({ buckets }) => {
     const found: number[] = [];
     for await (const page of buckets.bucket('key')) found.push(...page.map(({ key }) => decodeNumber(key)));
@@ -123,6 +123,6 @@ test('a round trip preserves a file with many pages, including overflow pages', 
     }),
   );
   await subject.store.writeBack();
-  const moved = await thereAndBack(subject.engine, directory);
+  const moved = await roundTrip(subject.engine, directory);
   assert.equal((await moved.reads.hash(0)).hash, (await subject.store.reads.hash(0)).hash);
 });

@@ -6,13 +6,13 @@ import { clientIn } from '../../store/cluster/auth/proposer.ts';
 import type { AuthChange } from '../../store/commands/auth-state.ts';
 import { put } from '../../store/testing/store-under-test.ts';
 import type { Command } from '../../store/types.ts';
-import { PATIENT } from '../testing/test-cluster.ts';
+import { LONG_TIMEOUT } from '../testing/test-cluster.ts';
 import { AuthorizedMember } from './authorized-member.ts';
 import { SimpleTokens } from './user-tokens.ts';
 
 test('a keep-alive does not scan the keys of a large lease, but still needs permission for all of them', async (t) => {
   const member = await startTestMember(t);
-  const propose = (command: Command) => member.propose(command, { ...PATIENT, proposer: clientIn(member.auth()) });
+  const propose = (command: Command) => member.propose(command, { ...LONG_TIMEOUT, proposer: clientIn(member.auth()) });
   const changes: AuthChange[] = [
     ...['root', 'app'].flatMap((name): AuthChange[] => [
       { kind: 'AddUser', name, passwordHash: null },

@@ -36,7 +36,7 @@ export async function callLeader<N extends CallName>(
       return await leader.ask(name, body, { ...options, timeoutMs: leftMs() });
     } catch (error) {
       if (options.mayForward !== false && isNotLeader(error)) refusal = error;
-      else if (refusal === null || !isRepeatable || !isUnanswered(error)) throw error;
+      else if (refusal === null || !isRepeatable || !lacksResponse(error)) throw error;
       const hasMoved = (): boolean => leader.isKnown && (leader.id !== id || leader.term > term);
       // Only a call to another member ends at the deadline.
       const attemptMs = leader.isSelf ? timing.electionTimeoutMs : 0;
@@ -48,7 +48,7 @@ export async function callLeader<N extends CallName>(
   }
 }
 
-function isUnanswered(error: unknown): boolean {
+function lacksResponse(error: unknown): boolean {
   return error instanceof RequestError && ['timeout', 'outcome_unknown'].includes(error.code);
 }
 

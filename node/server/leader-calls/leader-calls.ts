@@ -133,9 +133,9 @@ export class LeaderCalls {
     assertCurrent(replica.state.servingStore(), body.proposer);
     const to = body.to ?? mostUpToDateVoter(replica.raft.status(), replica.peers.states());
     if (to === replica.id) return to;
-    const hasBegun = to !== NO_MEMBER && (await replica.leadership.transfer(to));
-    if (!hasBegun && !replica.leader.isSelf) throw replica.leader.notLeader();
-    if (!hasBegun) {
+    const hasStarted = to !== NO_MEMBER && (await replica.leadership.transfer(to));
+    if (!hasStarted && !replica.leader.isSelf) throw replica.leader.notLeader();
+    if (!hasStarted) {
       const why = body.to === null ? 'no other voter is reachable' : `member ${to} is not a reachable voter`;
       throw new RequestError('transfer_failed', `leadership stays with member ${replica.id}: ${why}`);
     }

@@ -38,13 +38,13 @@ function startLog() {
     const pieces = readLogChunks(await log.read(from, reading.signal, () => {}));
     return async () => {
       const next = pieces.next();
-      let isThere = false;
+      let isSettled = false;
       void next.then(
-        () => (isThere = true),
-        () => (isThere = true),
+        () => (isSettled = true),
+        () => (isSettled = true),
       );
       await spinUntil(
-        () => isThere,
+        () => isSettled,
         async () => {
           clock.advance(100);
           await setImmediate();

@@ -3,7 +3,7 @@ import test from 'node:test';
 import { until } from '../../../test/harness/until.ts';
 import { BY_MEMBER } from '../../store/cluster/auth/proposer.ts';
 import { put } from '../../store/testing/store-under-test.ts';
-import { PATIENT, startTestCluster } from '../testing/test-cluster.ts';
+import { LONG_TIMEOUT, startTestCluster } from '../testing/test-cluster.ts';
 
 const KEYS = 20;
 
@@ -12,7 +12,7 @@ test('the range cache shrinks and grows with what the process can spare, up to i
   const { member } = machines[0]!;
   const cache = () => member.counts().cache;
   for (let n = 0; n < KEYS; n++)
-    await member.propose(put(`key ${n}`, 'v'.repeat(2000)), { ...PATIENT, proposer: BY_MEMBER });
+    await member.propose(put(`key ${n}`, 'v'.repeat(2000)), { ...LONG_TIMEOUT, proposer: BY_MEMBER });
   await until('the store to be cached', () => cache().keyCount === KEYS);
 
   member.admission.cacheLimitBytes = 10_000;

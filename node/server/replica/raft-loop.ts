@@ -174,7 +174,7 @@ export class RaftLoop implements ComponentEvents {
   received(from: MemberId, frame: PeerFrame): void {
     if (this.#isStopped) return;
     const { raft, peers, timings, writes, calls } = this.components;
-    peers.heardFrom(from);
+    peers.recordContact(from);
     try {
       switch (frame.kind) {
         case 'Raft':
@@ -203,7 +203,7 @@ export class RaftLoop implements ComponentEvents {
   }
 
   receiving(from: MemberId): void {
-    this.components.peers.heardFrom(from);
+    this.components.peers.recordContact(from);
     this.components.raft.reportPartialMessage(from);
   }
 

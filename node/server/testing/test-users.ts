@@ -5,11 +5,11 @@ import { clientIn } from '../../store/cluster/auth/proposer.ts';
 import type { AuthChange } from '../../store/commands/auth-state.ts';
 import type { Command, Result } from '../../store/types.ts';
 import type { Member } from '../api/types.ts';
-import { PATIENT } from './test-cluster.ts';
+import { LONG_TIMEOUT } from './test-cluster.ts';
 
 /** Proposes a command with all permissions, and asserts that it succeeds. */
 export async function proposeAsRoot(member: Member, command: Command): Promise<Result> {
-  const result = await member.propose(command, { ...PATIENT, proposer: clientIn(member.auth()) });
+  const result = await member.propose(command, { ...LONG_TIMEOUT, proposer: clientIn(member.auth()) });
   assert.notEqual(result.kind, 'Failed', JSON.stringify(result, ['code', 'message']));
   return result;
 }

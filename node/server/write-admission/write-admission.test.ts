@@ -3,9 +3,9 @@ import test from 'node:test';
 import { until } from '../../../test/harness/until.ts';
 import { BY_MEMBER } from '../../store/cluster/auth/proposer.ts';
 import { put } from '../../store/testing/store-under-test.ts';
-import { PATIENT, startTestCluster } from '../testing/test-cluster.ts';
+import { LONG_TIMEOUT, startTestCluster } from '../testing/test-cluster.ts';
 
-const OPTIONS = { ...PATIENT, proposer: BY_MEMBER };
+const OPTIONS = { ...LONG_TIMEOUT, proposer: BY_MEMBER };
 
 test('every member names the member whose disk is nearly full', async (t) => {
   const { machines } = await startTestCluster(t, 3);

@@ -14,7 +14,6 @@ export {
 export { COMMANDS, growsStore, isMemberCommand, namesKeys, payloadBytes } from './commands.ts';
 export { countAfter, parseCounter } from './counter.ts';
 export { CompactionsStopped, DamagedRecord, invariant, StoreError, UnknownEntry } from './errors.ts';
-export { flattenTxn } from './flatten-txn.ts';
 export { incrementsOf } from './increments.ts';
 export { firstSpanOf, mainRangeOf } from './main-range.ts';
 export { type PlainRange, rangeOf } from './range-of.ts';

@@ -35,8 +35,8 @@ export async function eventsOfKeys(reader: EngineReader, keys: Keys, revision: n
   const current = await currentRows(reader, keys);
   if (current.length > MAX_ROWS) return null;
   const newest = current.map(({ key, value }) => decodeCurrent(keyOfCurrent(key), value));
-  const isThere = keys.rangeEnd === null && newest.length === 1;
-  if (isThere && newest[0]!.modRevision < revision) return [];
+  const keyExists = keys.rangeEnd === null && newest.length === 1;
+  if (keyExists && newest[0]!.modRevision < revision) return [];
   const range = keys.rangeEnd === null ? indexRangeOfKeyAfter(keys.key, revision - 1) : indexRange(keys);
   const indexed = await reader.scan(range, { limit: MAX_ROWS });
   if (indexed.length === MAX_ROWS) return null;

@@ -3,13 +3,13 @@ import type { X509Certificate } from 'node:crypto';
 import { lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';
 import { systemClock } from '../../../platform/runtime/clock.ts';
-import { LastAnswers } from '../../../platform/runtime/last-answers.ts';
+import { LastResponses } from '../../../platform/runtime/last-responses.ts';
 import { reverseNames } from './reverse-names.ts';
 
 export type AllowedNames = { readonly by: 'CommonName' | 'Hostname'; readonly names: readonly string[] };
 
 /** With slow DNS, every caller would otherwise give up its handshake before the lookups end. */
-const dnsMatches = new LastAnswers<boolean>(systemClock);
+const dnsMatches = new LastResponses<boolean>(systemClock);
 
 export function allowedNamesProblem(certificate: X509Certificate, { by, names }: AllowedNames): string | null {
   if (by === 'Hostname') {

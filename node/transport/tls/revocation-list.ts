@@ -6,7 +6,7 @@ import type { Log } from '../../../platform/runtime/log.ts';
 import { reasonOf } from '../../../platform/text/file-error-reason.ts';
 import { FileCheck } from './file-check.ts';
 import { checked, formatSignature, TlsFileError } from './pem-files.ts';
-import { type Certificate, judge, type Matching, parseRevocations, type Revocations } from './revocations.ts';
+import { type Certificate, checkChain, type Matching, parseRevocations, type Revocations } from './revocations.ts';
 
 /** Longer than the wait for a certificate, because a timeout rejects the connection. */
 const MAX_WAIT_MS = 5000;
@@ -54,7 +54,7 @@ export class RevocationList {
 
   /** Names a certificate of the chain that the last usable list revokes. Null if there is none. */
   findRevoked(chain: Chain): string | null {
-    const verdict = judge(this.#revocations, chain, this.#matching);
+    const verdict = checkChain(this.#revocations, chain, this.#matching);
     if (verdict.kind === 'OtherIssuer') this.#noteOtherIssuer(verdict.serialNumber);
     return verdict.kind === 'Revoked' ? `the certificate with serial number ${verdict.serialNumber} is revoked` : null;
   }

@@ -4,7 +4,7 @@ import { X509Certificate } from 'node:crypto';
 import { test } from 'node:test';
 import { type JsonNameParams, Name, X509CrlGenerator } from '@peculiar/x509';
 import { makeCa } from '../testing/certificates.ts';
-import { type Certificate, judge, type Matching, parseRevocations } from './revocations.ts';
+import { type Certificate, checkChain, type Matching, parseRevocations } from './revocations.ts';
 
 // As with OpenSSL's usual configuration, each CA counts from the same serial number.
 const root = await makeCa('root', undefined, '1000');
@@ -24,7 +24,7 @@ async function listOf(issuer: string | JsonNameParams, serialNumber: string): Pr
 }
 
 const verdicts = (file: string, matching: Matching = 'IssuerAndSerial', judged = chains): string[] =>
-  judged.map((chain) => judge(parseRevocations(Buffer.from(file)), chain, matching).kind);
+  judged.map((chain) => checkChain(parseRevocations(Buffer.from(file)), chain, matching).kind);
 
 test('a list revokes only the certificates of its own issuer, at any depth', async () => {
   assert.deepEqual(verdicts(await listOf(intermediate.certificate.subject, '1000')), ['Revoked', 'NotListed']);

@@ -38,7 +38,7 @@ export function parseRevocations(file: Buffer): Revocations {
 }
 
 /** @param chain the leaf, followed by its issuers */
-export function judge(revocations: Revocations, chain: readonly Certificate[], matching: Matching): Verdict {
+export function checkChain(revocations: Revocations, chain: readonly Certificate[], matching: Matching): Verdict {
   let verdict: Verdict = { kind: 'NotListed' };
   for (const [depth, { serialNumber, raw }] of chain.entries()) {
     const serial = BigInt(`0x${serialNumber.replace('-', '')}`);

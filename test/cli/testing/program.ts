@@ -63,9 +63,9 @@ export class Program implements AsyncDisposable {
 
   #wake(): void {
     this.#waiting = this.#waiting.filter(({ text, resolve }) => {
-      const isThere = typeof text === 'string' ? this.#stdout.includes(text) : text.test(this.#stdout);
-      if (isThere) resolve();
-      return !isThere;
+      const isPrinted = typeof text === 'string' ? this.#stdout.includes(text) : text.test(this.#stdout);
+      if (isPrinted) resolve();
+      return !isPrinted;
     });
   }
 }

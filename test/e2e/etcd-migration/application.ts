@@ -15,8 +15,8 @@ const WRITERS = `
   done
   wait
   touch stopped`;
-const PATIENT = 'etcdctl --dial-timeout=60s --command-timeout=60s';
-const AS_ROOT = `${PATIENT} --user root:secret`;
+const LONG_TIMEOUT = 'etcdctl --dial-timeout=60s --command-timeout=60s';
+const AS_ROOT = `${LONG_TIMEOUT} --user root:secret`;
 
 export class Application {
   readonly #kubectl: Kubectl;
@@ -55,7 +55,7 @@ export class Application {
       'user grant-role app app',
       'auth enable',
     ];
-    await this.#shell(setup.map((line) => `${PATIENT} ${line}`).join('\n'));
+    await this.#shell(setup.map((line) => `${LONG_TIMEOUT} ${line}`).join('\n'));
     await this.#shell(`(${WRITERS}) > writers.log 2>&1 &`);
     await this.untilMoreWrites();
   }
@@ -89,7 +89,7 @@ export class Application {
         acknowledged.filter((key) => !stored.has(key)),
         [],
       );
-      await assert.rejects(this.#shell(`${at} ${PATIENT} get private`), /permission denied/);
+      await assert.rejects(this.#shell(`${at} ${LONG_TIMEOUT} get private`), /permission denied/);
       assert.equal(await this.#shell(`${at} ${AS_ROOT} get private`), 'private\nvalue\n');
     }
   }

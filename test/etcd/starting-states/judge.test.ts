@@ -57,14 +57,14 @@ test('a healthy cluster has no cause to refuse or wait', () => {
 });
 
 test('a refusal needs the true cause, and must precede the fence', () => {
-  const judgeThird = (message: string, isFenced: boolean): string[] =>
+  const checkThird = (message: string, isFenced: boolean): string[] =>
     kinds(stateOf('Plain', {}, {}, { wal: 'Forgotten' }), ALL, [
       ...serving([1, 2]),
       ...refusing([3], message, isFenced),
     ]);
-  assert.deepEqual(judgeThird(NO_WAL, false), []);
-  assert.deepEqual(judgeThird(OTHER_CLUSTER, false), ['FalseCause']);
-  assert.deepEqual(judgeThird(NO_WAL, true), ['RefusedAfterFence']);
+  assert.deepEqual(checkThird(NO_WAL, false), []);
+  assert.deepEqual(checkThird(OTHER_CLUSTER, false), ['FalseCause']);
+  assert.deepEqual(checkThird(NO_WAL, true), ['RefusedAfterFence']);
 });
 
 test('a member may wait for a majority only if the voters with its data are none', () => {

@@ -5,7 +5,7 @@ import { longestDelayMs } from '../machine/links.ts';
 import type { Machine } from '../machine/machine.ts';
 import { sleep } from './calls.ts';
 
-const LOOK_EVERY_MS = 50;
+const POLL_INTERVAL_MS = 50;
 /**
  * How much of an outage may count against a lease. The leader counts the start of a gap, and the messages that were in
  * flight may begin a second one.
@@ -37,7 +37,7 @@ export async function pauseTogether(
   const countedMs = COUNTED_ELECTION_TIMEOUTS * plan.electionTimeoutMs + longestDelayMs(plan.network);
   const reportOutageUntilNow = observers.oracle.leasesStopAt(world.nowMs + countedMs);
   let isOutage = true;
-  for (const endMs = world.nowMs + durationMs; world.nowMs < endMs; await sleep(world, LOOK_EVERY_MS)) {
+  for (const endMs = world.nowMs + durationMs; world.nowMs < endMs; await sleep(world, POLL_INTERVAL_MS)) {
     if (areFaultsOver()) return;
     isOutage &&= isUnchanged() && !isQuorumLeft();
     if (isOutage) reportOutageUntilNow();

@@ -9,7 +9,7 @@ import assert from 'node:assert/strict';
 import test, { type TestContext } from 'node:test';
 import { routes } from '../../../http-api/routes.ts';
 import { SimpleTokens } from '../../../server/auth/user-tokens.ts';
-import { PATIENT } from '../../../server/testing/test-cluster.ts';
+import { LONG_TIMEOUT } from '../../../server/testing/test-cluster.ts';
 import { BY_MEMBER } from '../../../store/cluster/auth/proposer.ts';
 import type { AuthChange, PermissionType } from '../../../store/commands/auth-state.ts';
 import type { Command } from '../../../store/types.ts';
@@ -93,7 +93,7 @@ async function startWithUsers(
   const kind = new SimpleTokens();
   const etcd = await startTestEtcd(t, {}, { tokens: kind });
   const propose = async (command: Command): Promise<void> => {
-    const result = await etcd.member.propose(command, { ...PATIENT, proposer: BY_MEMBER });
+    const result = await etcd.member.propose(command, { ...LONG_TIMEOUT, proposer: BY_MEMBER });
     if (result.kind === 'Failed') throw new Error(result.message);
   };
   const change = (one: AuthChange): Promise<void> => propose({ kind: 'ChangeAuth', change: one });

@@ -6,7 +6,7 @@ import { after, afterEach, mock, test } from 'node:test';
 import { RequestError } from '../../../../platform/runtime/request-error.ts';
 import fc from '../../../../test/fast-check.ts';
 import { until } from '../../../../test/harness/until.ts';
-import { PATIENT, startTestCluster } from '../../../server/testing/test-cluster.ts';
+import { LONG_TIMEOUT, startTestCluster } from '../../../server/testing/test-cluster.ts';
 import { BY_MEMBER } from '../../../store/cluster/auth/proposer.ts';
 import { rangeOf } from '../../../store/commands/range-of.ts';
 import type { Command } from '../../../store/types.ts';
@@ -21,7 +21,7 @@ for (const machine of machines) machine.stopClock();
 const leader = machines.find(({ member }) => member.replica!.leader.isSelf)!;
 const members = [leader, ...machines.filter((one) => one !== leader)].map((one) => new QueueMember(one));
 const [healthy, faulty] = members as [QueueMember, QueueMember];
-const propose = (command: Command) => leader.member.propose(command, { ...PATIENT, proposer: BY_MEMBER });
+const propose = (command: Command) => leader.member.propose(command, { ...LONG_TIMEOUT, proposer: BY_MEMBER });
 for (const id of LEASES) await propose({ kind: 'LeaseGrant', id, ttlSeconds: 3600 });
 
 const partition = () => network.links.set(faulty.member.machine.id, 'Partitioned');
@@ -46,7 +46,8 @@ let queueCount = 0;
 function newQueue(rpc: QueueRpc) {
   const name = Buffer.from(`queue-${queueCount++}`);
   const range = rangeOf(underPrefix(prefixOf(name)));
-  const entries = async () => (await leader.member.range(range, { ...PATIENT, consistency: 'linearizable' })).items;
+  const entries = async () =>
+    (await leader.member.range(range, { ...LONG_TIMEOUT, consistency: 'linearizable' })).items;
   const leases = async () => (await entries()).map(({ lease }) => lease);
   const call = (member: QueueMember, lease: bigint, value = '') =>
     member.call(rpc, { name, lease, value: Buffer.from(value) });

@@ -12,7 +12,7 @@ import { metaKey } from './row-keys.ts';
 
 type Alarm = 'corrupt' | 'over-quota';
 
-const NOBODY: readonly number[] = [];
+const NO_MEMBERS: readonly number[] = [];
 
 export async function readAlarms(reader: EngineReader): Promise<Record<'corrupt' | 'overQuota', readonly number[]>> {
   const [corrupt = null, overQuota = null] = await reader.getMany([metaKey('corrupt'), metaKey('over-quota')]);
@@ -20,7 +20,7 @@ export async function readAlarms(reader: EngineReader): Promise<Record<'corrupt'
 }
 
 function membersIn(row: Buffer | null): readonly number[] {
-  if (row === null) return NOBODY;
+  if (row === null) return NO_MEMBERS;
   const fields = new ByteReader(row);
   const count = fields.varint();
   const members: number[] = [];
