@@ -6,6 +6,9 @@
 /** A smaller value is cheaper to copy than to reference. */
 const MIN_SPLICED_BYTES = 1024;
 
+/** A view pins its whole buffer, but a response is charged only for its length. Sparse views are therefore copied. */
+const MAX_PINNED_RATIO = 2;
+
 export type Bytes = Buffer | SplicedBytes;
 
 /** A value that is inserted at an offset of the other bytes. It must never change. */
@@ -23,8 +26,17 @@ export class SplicedBytes {
   /** @param insertions in the order of their offsets in `base` */
   static of(base: Buffer, insertions: readonly Insertion[]): Bytes {
     if (insertions.length === 0) return base;
-    const length = insertions.reduce((bytes, { value }) => bytes + value.length, base.length);
-    return new SplicedBytes(base, insertions, 0, 0, length);
+    let length = base.length;
+    let pinnedBytes = 0;
+    let lastBuffer: ArrayBufferLike | null = null;
+    for (const { value } of insertions) {
+      const { buffer } = value;
+      length += value.length;
+      if (buffer !== lastBuffer) pinnedBytes += buffer.byteLength;
+      lastBuffer = buffer;
+    }
+    const spliced = new SplicedBytes(base, insertions, 0, 0, length);
+    return pinnedBytes <= MAX_PINNED_RATIO * length ? spliced : joinBytes([spliced]);
   }
 
   private constructor(
@@ -80,9 +92,8 @@ export class SplicedBytes {
   }
 }
 
-/** A view is never spliced, because it would keep more bytes in memory than the response is charged for. */
 export function isWorthSplicing(value: Uint8Array): value is Buffer {
-  return value.length >= MIN_SPLICED_BYTES && value.buffer.byteLength === value.length && Buffer.isBuffer(value);
+  return value.length >= MIN_SPLICED_BYTES && Buffer.isBuffer(value);
 }
 
 /** Copies the bytes only if they are spliced. */

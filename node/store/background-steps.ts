@@ -79,8 +79,8 @@ export class BackgroundSteps {
 
   /** Loads up to `maxRows` keys into the range cache, and returns true if more may remain. Calls must not overlap. */
   loadCacheStep(maxRows: number): Promise<boolean> {
-    const { meta, writeBuffer, loader } = this.#parts;
-    return loader.step(writeBuffer.readView, meta().applied.keyCount, maxRows);
+    const { writeBuffer, loader } = this.#parts;
+    return loader.step(writeBuffer.readView, maxRows);
   }
 
   /** Split blocks reach the engine and its views with the next write, but an idle store makes no writes. */

@@ -23,8 +23,14 @@ test('a page has the same bytes whether its values are referenced or copied', as
   );
 });
 
-test('a page references a large value, but not a view that would keep other bytes in memory', () => {
-  const value = Buffer.alloc(2000);
-  assert.ok(encodeItems([itemOf(value)], 'KeyValues') instanceof SplicedBytes);
-  assert.ok(Buffer.isBuffer(encodeItems([itemOf(value.subarray(1))], 'KeyValues')));
+test('a page references large values, unless they would keep much more memory than it has', () => {
+  const leaf = Buffer.alloc(10_000);
+  const pageOf = (count: number) =>
+    encodeItems(
+      Array.from({ length: count }, (_, n) => itemOf(leaf.subarray(2000 * n, 2000 * (n + 1)))),
+      'KeyValues',
+    );
+  assert.ok(encodeItems([itemOf(Buffer.alloc(2000))], 'KeyValues') instanceof SplicedBytes);
+  assert.ok(pageOf(3) instanceof SplicedBytes);
+  assert.ok(Buffer.isBuffer(pageOf(2)));
 });

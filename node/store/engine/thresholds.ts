@@ -44,6 +44,8 @@ export type Thresholds = {
   readonly rangeCacheBytes: number;
   /** A leaf of the range cache splits when it has more keys. */
   readonly leafKeys: number;
+  /** While lists hold this much of replaced leaves, a write evicts a held leaf instead of copying it. */
+  readonly maxPinnedBytes: number;
   /** The limits of memory/small-leases.ts. A small member lowers `maxBytes`, and 0 disables the cache. */
   readonly smallLeases: { readonly maxBytes: number; readonly maxKeys: number; readonly maxKeyBytes: number };
   /** The sizes of the blocks of consecutive keys for which the store keeps counts (memory/counts/key-blocks.ts). */
@@ -68,6 +70,7 @@ export const THRESHOLDS: Thresholds = {
   readCacheBytes: 6 << 20,
   rangeCacheBytes: 128 << 20,
   leafKeys: 128,
+  maxPinnedBytes: 128 << 20,
   smallLeases: { maxBytes: 4 << 20, maxKeys: 4, maxKeyBytes: 256 },
   blockSizes: { split: 128, full: 512, max: 2048 },
 };

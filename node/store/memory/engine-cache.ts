@@ -19,7 +19,7 @@
  * --------------  --------------------  ---------------------  --------------------  ------------------------  -------
  * range-cache     The newest versions   `rangeCacheBytes`;     By each write, and    Each batch updates it. A  Yes
  *                 of the whole store,   values up to 64 KiB    in the background     fill replays the changes
- *                 or of listed ranges                          (range-loader)        that it overlapped.
+ *                 or of as much as fits                        (range-loader)        that it overlapped.
  *
  * version-cache   The newest version    `recentVersions`;      By each write and     Each batch updates it. A  Yes
  *                 of a key outside      values up to 1 KiB     single-key read       read fills it only if no
@@ -79,7 +79,7 @@ import type { AbsentRows } from './absent-rows.ts';
 import { CountCache } from './counts/count-cache.ts';
 import { EncodedLists } from './encoded-lists.ts';
 import { LeaseKeys } from './lease-keys.ts';
-import { RangeCache } from './ranges/range-cache.ts';
+import { RangeCache, type Reader } from './ranges/range-cache.ts';
 import { RangeLoader } from './ranges/range-loader.ts';
 import { SmallLeases } from './small-leases.ts';
 import { LargeValues } from './versions/large-values.ts';
@@ -114,7 +114,7 @@ export class EngineCache {
     this.#largeValues = new LargeValues(thresholds.readCacheBytes - listBytes);
     this.smallLeases = new SmallLeases(thresholds.smallLeases);
     this.#readLeaseKeys = readLeaseKeys;
-    this.ranges = new RangeCache(thresholds.rangeCacheBytes, thresholds.leafKeys, applied);
+    this.ranges = new RangeCache(thresholds, applied);
     this.loader = new RangeLoader(this.ranges, applied.keyCount);
     this.#versions = new VersionCache(thresholds.recentVersions);
     this.counts = new CountCache(applied.revision);
@@ -125,8 +125,8 @@ export class EngineCache {
    * Returns the newest version of a key, possibly without its value. Null: the key does not exist. Undefined: not
    * cached.
    */
-  version(keyText: string, key: Buffer): Version | null | undefined {
-    let version = this.ranges.get(keyText, key);
+  version(keyText: string, key: Buffer, reader: Reader): Version | null | undefined {
+    let version = this.ranges.get(keyText, key, reader);
     if (version === undefined) version = this.#versions.get(keyText, key);
     return version === undefined && this.absent.includes(keyText) ? null : version;
   }

@@ -37,6 +37,7 @@ const storeOptions: fc.Arbitrary<StoreOptions> = fc
     maxHeldEvents: fc.constantFrom(5000, 5000, 3, 1),
     rangeCacheBytes: budgets,
     leafKeys: fc.constantFrom(1, 2, 128),
+    maxPinnedBytes: fc.constantFrom(0, 1 << 20),
     maxUnpagedBytes: fc.constantFrom(0, 256 << 10),
     // With so few keys in the version cache, entries look up the others in the range cache.
     recentVersions: fc.constant({ keysPerGeneration: 2, valueBytes: 64 << 10 }),

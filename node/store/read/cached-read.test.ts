@@ -5,7 +5,7 @@ import test, { type TestContext } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import type { Pacer } from '../../admission/pacer.ts';
 import { afterEachRead } from '../testing/read-hook.ts';
-import { del, put, range, STORE_OPTIONS, StoreUnderTest } from '../testing/store-under-test.ts';
+import { del, put, range, STORE_OPTIONS, StoreUnderTest, UNCACHED_OPTIONS } from '../testing/store-under-test.ts';
 import type { Command, KeyValue, Range, Txn } from '../types.ts';
 
 const txn = (...success: Txn['success']): Txn => ({ kind: 'Txn', compares: [], success, failure: [] });
@@ -32,12 +32,13 @@ async function storeWith(keys: number, valueBytes: number, options = STORE_OPTIO
   return subject;
 }
 
-/** A store that is larger than its cache, which is empty. */
+/** A store that is larger than its cache, which is full of the keys below `a/`. */
 async function largeStoreWith(keys: number, valueBytes: number, rangeCacheBytes = 2 << 20): Promise<StoreUnderTest> {
-  const subject = await storeWith(keys, valueBytes, { ...STORE_OPTIONS, rangeCacheBytes });
-  await subject.applyAll(Array.from({ length: 50 }, (_, n) => put(`z/${n}`, 'v'.repeat(60_000))));
+  const subject = await storeWith(keys, valueBytes, UNCACHED_OPTIONS);
+  await subject.applyAll(Array.from({ length: 50 }, (_, n) => put(`a/${n}`, 'v'.repeat(60_000))));
+  subject.store.resizeCache(rangeCacheBytes);
   await subject.loadCache();
-  assert.equal(subject.store.cacheStats().keyCount, 0);
+  assert.ok(subject.store.cacheStats().keyCount < 50);
   return subject;
 }
 
@@ -215,7 +216,7 @@ for (const [name, commands, maxHeldEvents] of SHRINKS) {
     await subject.applyAll(largeValues(30));
     await subject.applyAll(Array.from({ length: 300 }, (_, n) => put(`k/${n}`, 'small')));
     await subject.loadCache();
-    assert.equal(subject.store.cacheStats().keyCount, 0);
+    assert.ok(subject.store.cacheStats().keyCount < subject.store.keyCount);
     await subject.applyAll(commands);
     await assertLoadsWhole(subject);
   });
@@ -237,20 +238,42 @@ test('a store is loaded although its large values are deleted while they are mea
   await assertLoadsWhole(subject);
 });
 
-test('after a restart, a store that is far too large is measured only in part, and not loaded', async (t) => {
-  const subject = await storeWith(3000, 2000);
+test('after a restart, a store that is too large fills the cache, and reports a size that holds it', async () => {
+  const subject = await storeWith(600, 10_000);
   await subject.reopen(SMALL_CACHE);
-  const steps = await viewsOpenedBy(t, subject, () => subject.loadCache(100));
-  assert.deepEqual([steps, subject.store.cacheStats().keyCount], [5, 0]);
+  const { store } = subject;
+  assert.equal(store.cacheStats().neededBytes, null);
+  await subject.loadCache(20);
+  const { bytes, neededBytes } = store.cacheStats();
+  assert.ok(bytes > 0.85 * 2 ** 20 && bytes <= 2 ** 20, `${bytes} bytes are cached`);
+  assert.ok(neededBytes! < 8 << 20, `${neededBytes} bytes are needed`);
+  store.resizeCache(neededBytes!);
+  await assertLoadsWhole(subject);
 });
 
-test('a store that overflows the cache only with the overhead of its leaves is loaded once', async (t) => {
+test('a large delete causes a scan of the whole store only if it removes much of it', async () => {
+  const subject = await storeWith(600, 10_000);
+  await subject.reopen({ ...SMALL_CACHE, maxHeldEvents: 10 });
+  const { store } = subject;
+  await subject.loadCache(20);
+  const neededBytes = store.cacheStats().neededBytes!;
+  const stepsAfter = async (command: Command): Promise<number> => {
+    await subject.apply(command);
+    while (await store.background.settleStep(1000));
+    let steps = 0;
+    while (await store.background.loadCacheStep(20)) steps += 1;
+    return steps;
+  };
+  assert.equal(await stepsAfter(del('k/55', 'k/58')), 6);
+  assert.equal(store.cacheStats().neededBytes, neededBytes);
+  await stepsAfter(del('k/3', 'k/5'));
+  assert.ok(Math.abs(store.cacheStats().neededBytes! / neededBytes - store.keyCount / 600) < 0.01);
+});
+
+test('a store that overflows the cache only with the overhead of its leaves is not loaded forever', async () => {
   const subject = await storeWith(300, 10);
   await subject.reopen({ ...STORE_OPTIONS, leafKeys: 2, rangeCacheBytes: 50_000 });
-  const steps = await viewsOpenedBy(t, subject, async () => {
-    for (let n = 0; n < 20; n += 1) await subject.store.background.loadCacheStep(1000);
-  });
-  assert.equal(steps, 3, 'two steps measure the store, and one loads it');
+  for (let steps = 0; await subject.store.background.loadCacheStep(1000); steps += 1) assert.ok(steps < 5);
   subject.store.resizeCache(1 << 20);
   await assertLoadsWhole(subject);
 });

@@ -126,7 +126,7 @@ export class CachedRead {
   /** Null: the key does not exist. Undefined: not cached. */
   #version(key: Buffer, needsValue: boolean): Version | null | undefined {
     this.#rows += 1;
-    const version = this.#cache.version(key.toString('latin1'), key);
+    const version = this.#cache.version(key.toString('latin1'), key, 'Request');
     if (!needsValue || version?.value !== null) return version;
     const value = this.#largeValue(version);
     return value === null ? undefined : { ...version, value };

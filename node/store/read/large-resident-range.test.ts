@@ -4,6 +4,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { RevisionSource } from '../engine/sources/revision-source.ts';
+import { Leaf } from '../memory/ranges/leaf.ts';
 import { del, put, range, STORE_OPTIONS, StoreUnderTest, span } from '../testing/store-under-test.ts';
 import type { Compare, Range, Txn } from '../types.ts';
 
@@ -31,7 +32,7 @@ async function assertRead({ store }: StoreUnderTest, read: Range, first: string 
   assert.deepEqual([result.items[0]?.key.toString(), result.count], [first, count]);
 }
 
-test('the head, the count and a later page of a long queue do not visit all of its leaves', async () => {
+test('the head, the count and a later page of a long queue do not visit all of its leaves', async (t) => {
   const subject = await storeWith(KEYS);
   await subject.reopen(OPTIONS);
   const { store } = subject;
@@ -41,13 +42,15 @@ test('the head, the count and a later page of a long queue do not visit all of i
   await subject.loadCache();
   assert.equal(store.cacheStats().keyCount, KEYS);
   await subject.apply(del(keyOf(KEYS - 1)));
+  const { mock } = t.mock.getter(Leaf.prototype, 'count');
   await assertRead(subject, all({ limit: 1 }), keyOf(0), KEYS - 1);
   await assertRead(subject, all({ limit: 200, revision }), keyOf(0), KEYS);
   await assertRead(subject, range(`${keyOf(199)}\0`, 'k0', { limit: 200, revision }), keyOf(200), KEYS - 200);
   await assertRead(subject, all({ countOnly: true }), undefined, KEYS - 1);
-  // An overflow evicts exactly the leaves that no read has visited. A count gives up after 4,096 keys.
-  store.resizeCache(store.cacheStats().bytes - 1);
-  const { keyCount } = store.cacheStats();
+  // A count gives up after 4,096 keys.
+  const keyCount = new Map(mock.calls.map((call) => [call.this, call.result!]))
+    .values()
+    .reduce((sum, count) => sum + count, 0);
   assert.ok(keyCount >= 400 && keyCount < 5000, `the leaves of ${keyCount} keys were visited`);
 });
 

@@ -343,9 +343,11 @@ export const memberships: fc.Arbitrary<Membership> = record({
 });
 
 /** A range cache that is off, overflows, or holds the store. */
-export const cacheOptions: fc.Arbitrary<Pick<Thresholds, 'rangeCacheBytes' | 'leafKeys' | 'maxUnpagedBytes'>> =
-  fc.record({
-    rangeCacheBytes: fc.constantFrom(0, 6000, 1 << 20, 1 << 20),
-    leafKeys: fc.constantFrom(2, 128),
-    maxUnpagedBytes: fc.constantFrom(0, 256 << 10),
-  });
+export const cacheOptions: fc.Arbitrary<
+  Pick<Thresholds, 'rangeCacheBytes' | 'leafKeys' | 'maxPinnedBytes' | 'maxUnpagedBytes'>
+> = fc.record({
+  rangeCacheBytes: fc.constantFrom(0, 3000, 6000, 1 << 20, 1 << 20),
+  leafKeys: fc.constantFrom(2, 128),
+  maxPinnedBytes: fc.constantFrom(0, 1 << 20),
+  maxUnpagedBytes: fc.constantFrom(0, 256 << 10),
+});

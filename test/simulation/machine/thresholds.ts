@@ -40,6 +40,7 @@ export function drawLocalThresholds(random: Random): LocalThresholds {
     enginePageBytes: random.pick([200, 1_000, Number.MAX_SAFE_INTEGER]),
     rangeCacheBytes: drawCacheBytes(random),
     leafKeys: shrunk('leafKeys', 2, 4),
+    maxPinnedBytes: shrunk('maxPinnedBytes', 0),
     readCacheBytes: THRESHOLDS.readCacheBytes,
     smallLeases: shrunk(
       'smallLeases',

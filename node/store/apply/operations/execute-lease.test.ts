@@ -320,7 +320,7 @@ test('a pass over a cached store holds no leaves afterward', async () => {
   await attachInOrder(subject, 1, 500);
   await subject.apply({ kind: 'LeaseRevoke', id: 1n });
   subject.store.resizeCache(0);
-  assert.deepEqual(subject.store.cacheStats(), { bytes: 0, keyCount: 0 });
+  assert.partialDeepStrictEqual(subject.store.cacheStats(), { bytes: 0, keyCount: 0 });
 });
 
 /** Gives each lease an equal range of keys, and returns all keys. */

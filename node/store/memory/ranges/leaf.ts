@@ -1,21 +1,25 @@
 /**
  * A leaf of the range cache has the newest version of every key in its span. As objects, each version would cost about
- * 1,000 bytes, so the leaf packs its keys and small values into one buffer of records.
+ * 1,000 bytes, so the leaf packs its keys and values into one buffer of records. Even a buffer per value would make a
+ * full garbage collection of a large cache block the event loop.
  *
  * The buffer is append-only, so the views that a leaf returns never change. When it is full, the live records move to a
- * new one. A buffer without views is reused instead, because only a full collection would free it. Each larger value has
+ * new one. A buffer without views is reused instead, because only a full collection would free it. Each large value has
  * its own buffer: it is never moved, and a response that refers to it pins nothing else.
  */
 
 import { invariant } from '../../commands/errors.ts';
-import { MAX_KEPT_VALUE_BYTES, type Version } from '../../engine/layout/row-values.ts';
+import type { Version } from '../../engine/layout/row-values.ts';
 import type { TextSpan } from '../../keys/text-span.ts';
 import type { LeaseId } from '../../keys/types.ts';
+import { isOversized, isReusable, type LeafMemory } from './leaf-memory.ts';
 
 /** Larger values stay in the engine, where the round trip costs little compared with the copy. */
 export const MAX_CACHED_VALUE_BYTES: number = 64 << 10;
+/** Larger values have their own buffers. A GiB of them is still few enough for the garbage collector. */
+export const MAX_PACKED_VALUE_BYTES: number = 16 << 10;
 
-/** The offsets of a record's fields. The key is followed by the value, if that is small. */
+/** The offsets of a record's fields. The key is followed by the value, if that is packed. */
 const CREATE_REVISION = 0;
 const MOD_REVISION = 8;
 const VERSION = 16;
@@ -25,19 +29,11 @@ const VALUE_BYTES = 36;
 const KEY_BYTES = 40;
 const KEY = 44;
 
-/** A new buffer has this much capacity per live byte, so that a put moves four records on average. */
-const CAPACITY_RATIO = 1.25;
-const MIN_CAPACITY_BYTES = 256;
-/** A buffer is reused only if it has about the size of a new one. */
-const REUSED_RATIO = { min: 1.15, max: 1.4 };
 /** Holds the records of a leaf while it repacks them into the same buffer. */
-const scratch = Buffer.allocUnsafeSlow(128 << 10);
+const scratch = Buffer.allocUnsafeSlow(160 << 10);
 
 /** The memory of the objects and native allocations behind a leaf, a key's array slots, and a separate value. */
 const OVERHEAD_BYTES = { leaf: 800, key: 24, value: 300 };
-
-/** Counts the memory of all leaves that the cache or a reader still holds. */
-export type Meter = { bytes: number };
 
 /** A value with its own buffer. A leaf shares it with its copies. */
 type SeparateValue = { readonly bytes: Buffer; leaves: number };
@@ -47,20 +43,32 @@ export type LeafPart = { readonly leaf: Leaf; readonly start: number; readonly e
 
 /** The approximate memory that a version takes in a leaf. */
 export function cachedBytes(keyBytes: number, valueBytes: number): number {
-  const isSeparate = valueBytes > MAX_KEPT_VALUE_BYTES && valueBytes <= MAX_CACHED_VALUE_BYTES;
-  return OVERHEAD_BYTES.key + recordBytes(keyBytes, valueBytes) + (isSeparate ? OVERHEAD_BYTES.value + valueBytes : 0);
+  return OVERHEAD_BYTES.key + recordBytes(keyBytes, valueBytes) + separateBytes(valueBytes);
 }
 
-export class Leaf implements TextSpan {
+/** The contents of a leaf, which determine when it splits. */
+export type LeafSize = { readonly count: number; readonly packedBytes: number; readonly separateBytes: number };
+
+/** The size after adding a version. */
+export function sizeWith(size: LeafSize, { key, valueBytes }: Version): LeafSize {
+  return {
+    count: size.count + 1,
+    packedBytes: size.packedBytes + recordBytes(key.length, valueBytes),
+    separateBytes: size.separateBytes + separateBytes(valueBytes),
+  };
+}
+
+export class Leaf implements TextSpan, LeafSize {
   readonly from: string;
   readonly to: string | null;
   /** No key of the span has changed after this revision. */
   changedAt = 0;
   /** The sequence number of the last range read, or 0 if there was none. */
   readAt = 0;
-  readonly #meter: Meter;
+  readonly #memory: LeafMemory;
   #records: Buffer;
   #fields: DataView;
+  /** Whether a reader may still read `#records`, which then must not be reused. */
   #hasViews = false;
   #usedBytes = 0;
   #liveBytes = 0;
@@ -73,14 +81,24 @@ export class Leaf implements TextSpan {
   #decoded: (Version | undefined)[] | null = null;
   #holders = 1;
 
-  /** Copies consecutive parts of other leaves. The caller holds the new leaf. */
-  constructor({ from, to }: TextSpan, meter: Meter, parts: readonly LeafPart[] = []) {
+  /**
+   * Copies consecutive parts of other leaves, and then the versions. The caller holds the new leaf.
+   *
+   * @param versions in key order
+   */
+  constructor(
+    { from, to }: TextSpan,
+    memory: LeafMemory,
+    parts: readonly LeafPart[],
+    versions: readonly Version[] = [],
+  ) {
     this.from = from;
     this.to = to;
-    this.#meter = meter;
+    this.#memory = memory;
+    for (const { key, valueBytes } of versions) this.#liveBytes += recordBytes(key.length, valueBytes);
     for (const { leaf, start, end } of parts)
       for (let n = start; n < end; n += 1) this.#liveBytes += leaf.#recordBytesAt(n);
-    this.#records = allocate(this.#liveBytes);
+    this.#records = memory.allocate(this.#liveBytes);
     this.#fields = new DataView(this.#records.buffer);
     for (const { leaf, start, end } of parts) {
       this.changedAt = Math.max(this.changedAt, leaf.changedAt);
@@ -91,7 +109,8 @@ export class Leaf implements TextSpan {
         this.#countValue(this.count - 1, 1);
       }
     }
-    meter.bytes += this.#ownBytes;
+    for (const version of versions) this.#insert(this.count, version);
+    memory.bytes += this.#ownBytes;
   }
 
   get count(): number {
@@ -123,12 +142,14 @@ export class Leaf implements TextSpan {
 
   hold(): void {
     this.#holders += 1;
+    this.#hasViews = true;
   }
 
   release(): void {
     if (--this.#holders > 0) return;
-    this.#meter.bytes -= this.#ownBytes;
-    for (let n = 0; n < this.count; n += 1) this.#countValue(n, -1);
+    this.#memory.bytes -= this.#ownBytes;
+    for (let n = 0; this.#separateBytes > 0; n += 1) this.#countValue(n, -1);
+    if (!this.#hasViews) this.#memory.recycle(this.#records);
   }
 
   /** The position of the first key that is not before `keyText`. */
@@ -163,24 +184,28 @@ export class Leaf implements TextSpan {
     return this.#fields.getBigUint64(this.#offsets[n]! + LEASE, true);
   }
 
-  /** The key and a small value are views, which pin the leaf's buffer. */
+  /** The key and a packed value are views, which pin the leaf's buffer. */
   versionAt(n: number): Version {
     this.#hasViews = true;
     const start = this.#offsets[n]! + KEY;
     const end = start + this.keyBytesAt(n);
     const valueBytes = this.valueBytesAt(n);
-    const small = valueBytes <= MAX_KEPT_VALUE_BYTES ? this.#records.subarray(end, end + valueBytes) : null;
-    return this.#versionWith(n, this.#records.subarray(start, end), small);
+    const packed = valueBytes <= MAX_PACKED_VALUE_BYTES ? this.#records.subarray(end, end + valueBytes) : null;
+    return this.#versionWith(n, this.#records.subarray(start, end), packed);
   }
 
-  /** Like `versionAt`, for a version that may be kept for long. It copies a small value. */
-  detachedAt(n: number, key: Buffer): Version {
+  /**
+   * Like `versionAt`, for a version that may be kept for long. It copies a packed value.
+   *
+   * @param maxCopiedBytes a larger packed value is omitted
+   */
+  detachedAt(n: number, key: Buffer, maxCopiedBytes: number): Version {
     const valueBytes = this.valueBytesAt(n);
-    if (valueBytes > MAX_KEPT_VALUE_BYTES) return this.#versionWith(n, key, null);
+    if (valueBytes > Math.min(maxCopiedBytes, MAX_PACKED_VALUE_BYTES)) return this.#versionWith(n, key, null);
     const start = this.#offsets[n]! + KEY + key.length;
-    const small = Buffer.allocUnsafe(valueBytes);
-    this.#records.copy(small, 0, start, start + valueBytes);
-    return this.#versionWith(n, key, small);
+    const copy = Buffer.allocUnsafe(valueBytes);
+    this.#records.copy(copy, 0, start, start + valueBytes);
+    return this.#versionWith(n, key, copy);
   }
 
   /** Like `versionAt`, but keeps the object until `forgetDecoded`. A lock examines all its waiters for every request. */
@@ -202,9 +227,9 @@ export class Leaf implements TextSpan {
     const addedBytes = version === null ? 0 : recordBytes(version.key.length, version.valueBytes);
     this.#liveBytes += addedBytes;
     const isFull = this.#usedBytes + addedBytes > this.#records.length;
-    if (isFull || this.#records.length > 2 * Math.max(MIN_CAPACITY_BYTES, this.#liveBytes)) this.#repack();
+    if (isFull || isOversized(this.#records, this.#liveBytes)) this.#repack();
     if (version !== null) this.#insert(n, version);
-    this.#meter.bytes += this.#ownBytes - ownBytes;
+    this.#memory.bytes += this.#ownBytes - ownBytes;
   }
 
   #remove(n: number): void {
@@ -230,7 +255,7 @@ export class Leaf implements TextSpan {
     let separate: SeparateValue | null = null;
     if (valueBytes <= MAX_CACHED_VALUE_BYTES) {
       invariant(value !== null, 'a value must be loaded to be cached');
-      if (valueBytes <= MAX_KEPT_VALUE_BYTES) this.#records.set(value, offset + KEY + key.length);
+      if (valueBytes <= MAX_PACKED_VALUE_BYTES) this.#records.set(value, offset + KEY + key.length);
       else {
         separate = { bytes: Buffer.allocUnsafeSlow(valueBytes), leaves: 0 };
         separate.bytes.set(value);
@@ -245,24 +270,21 @@ export class Leaf implements TextSpan {
 
   #repack(): void {
     const records = this.#records;
-    this.#records = this.#canReuseBuffer ? scratch : allocate(this.#liveBytes);
-    this.#hasViews = false;
+    const staysInPlace = !this.#hasViews && records.length <= scratch.length && isReusable(records, this.#liveBytes);
+    this.#records = staysInPlace ? scratch : this.#memory.allocate(this.#liveBytes);
     this.#usedBytes = 0;
     for (let n = 0; n < this.count; n += 1)
       this.#offsets[n] = this.#append(records, this.#offsets[n]!, this.#recordBytesAt(n));
-    if (this.#records === scratch) {
+    if (staysInPlace) {
       scratch.copy(records, 0, 0, this.#usedBytes);
       this.#records = records;
+      return;
     }
+    if (!this.#hasViews) this.#memory.recycle(records);
+    this.#hasViews = false;
     this.#fields = new DataView(this.#records.buffer);
     // They would pin the old buffer.
     this.#decoded = null;
-  }
-
-  get #canReuseBuffer(): boolean {
-    const { length } = this.#records;
-    const ratio = length / this.#liveBytes;
-    return !this.#hasViews && length <= scratch.length && ratio >= REUSED_RATIO.min && ratio <= REUSED_RATIO.max;
   }
 
   #append(records: Buffer, offset: number, bytes: number): number {
@@ -275,11 +297,11 @@ export class Leaf implements TextSpan {
     if (this.valueBytesAt(n) > MAX_CACHED_VALUE_BYTES) this.#absentValues += change;
     const value = this.#values[n];
     if (value == null) return;
-    const addedBytes = change * (OVERHEAD_BYTES.value + value.bytes.length);
+    const addedBytes = change * separateBytes(value.bytes.length);
     this.#separateBytes += addedBytes;
     const wasHeld = value.leaves > 0;
     value.leaves += change;
-    if (!wasHeld || value.leaves === 0) this.#meter.bytes += addedBytes;
+    if (!wasHeld || value.leaves === 0) this.#memory.bytes += addedBytes;
   }
 
   /** The memory without the separate values. */
@@ -304,12 +326,12 @@ export class Leaf implements TextSpan {
     return keyBytes - keyText.length;
   }
 
-  #versionWith(n: number, key: Buffer, smallValue: Buffer | null): Version {
+  #versionWith(n: number, key: Buffer, packedValue: Buffer | null): Version {
     const offset = this.#offsets[n]!;
     const fields = this.#fields;
     return {
       key,
-      value: smallValue ?? this.#values[n]?.bytes ?? null,
+      value: packedValue ?? this.#values[n]?.bytes ?? null,
       valueBytes: this.valueBytesAt(n),
       createRevision: fields.getFloat64(offset + CREATE_REVISION, true),
       modRevision: fields.getFloat64(offset + MOD_REVISION, true),
@@ -321,10 +343,10 @@ export class Leaf implements TextSpan {
 }
 
 function recordBytes(keyBytes: number, valueBytes: number): number {
-  return KEY + keyBytes + (valueBytes <= MAX_KEPT_VALUE_BYTES ? valueBytes : 0);
+  return KEY + keyBytes + (valueBytes <= MAX_PACKED_VALUE_BYTES ? valueBytes : 0);
 }
 
-/** Avoids Node's pool, whose slabs would pin other data. */
-function allocate(liveBytes: number): Buffer {
-  return Buffer.allocUnsafeSlow(Math.max(MIN_CAPACITY_BYTES, Math.ceil(CAPACITY_RATIO * liveBytes)));
+function separateBytes(valueBytes: number): number {
+  const isSeparate = valueBytes > MAX_PACKED_VALUE_BYTES && valueBytes <= MAX_CACHED_VALUE_BYTES;
+  return isSeparate ? OVERHEAD_BYTES.value + valueBytes : 0;
 }

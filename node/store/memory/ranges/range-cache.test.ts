@@ -10,8 +10,8 @@ import { KeyRanges } from '../../keys/key-ranges.ts';
 import { isInSpan, keysOf, type TextSpan } from '../../keys/text-span.ts';
 import { pageOf, type VersionPage } from '../fill.ts';
 import type { HeldRange } from './held-range.ts';
-import { MAX_CACHED_VALUE_BYTES } from './leaf.ts';
-import { RangeCache } from './range-cache.ts';
+import { MAX_CACHED_VALUE_BYTES, MAX_PACKED_VALUE_BYTES } from './leaf.ts';
+import { RangeCache, type Reader } from './range-cache.ts';
 
 type Step =
   | { readonly kind: 'Set'; readonly key: string; readonly valueBytes: number | null }
@@ -26,7 +26,7 @@ const VALUES = Buffer.from(Array.from({ length: 70_000 }, (_, n) => n % 251));
 const keys = fc.constantFrom(...KEYS);
 const spans = fc.record({ from: fc.constantFrom('', '', ...KEYS), to: fc.option(keys, { freq: 2 }) });
 const budgets = fc.constantFrom(0, 3000, 10_000, 200_000, 1 << 30, 1 << 30, 1 << 30);
-const valueSizes = fc.constantFrom(null, null, null, null, 0, 9, 300, 1024, 1025, 65_536, 65_537);
+const valueSizes = fc.constantFrom(null, null, null, null, 0, 9, 300, 1025, 16_384, 16_385, 65_536, 65_537);
 const firstKeys = fc.constantFrom(1, 2, 5, Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY);
 const steps: fc.Arbitrary<Step> = fc.oneof(
   { weight: 10, arbitrary: fc.record({ kind: fc.constant('Set'), key: keys, valueBytes: valueSizes }) },
@@ -50,6 +50,13 @@ function versionOf(key: string, valueBytes: number, revision: number): Version {
     version: revision + 1,
     lease: (1n << 63n) + BigInt(revision),
   };
+}
+
+function newCache(
+  rangeCacheBytes: number,
+  { revision = 1, keyCount = 0, leafKeys = 128, maxPinnedBytes = 1 << 30 } = {},
+): RangeCache {
+  return new RangeCache({ rangeCacheBytes, leafKeys, maxPinnedBytes }, { revision, keyCount });
 }
 
 /** `assert.deepEqual` would take minutes to describe how two large values differ. */
@@ -99,8 +106,8 @@ class Pair {
   } | null = null;
   #revision = 1;
 
-  constructor(maxBytes: number, leafKeys: number) {
-    this.cache = new RangeCache(maxBytes, leafKeys, { revision: 1, keyCount: 0 });
+  constructor(cache: RangeCache) {
+    this.cache = cache;
   }
 
   async run(step: Step): Promise<void> {
@@ -126,7 +133,7 @@ class Pair {
     const { cache } = this;
     let keyCount = 0;
     for (const key of KEYS) {
-      const version = cache.get(key, Buffer.from(key, 'latin1'));
+      const version = cache.get(key, Buffer.from(key, 'latin1'), 'Request');
       assert.equal(version === undefined, cache.firstGapIn({ from: key, to: `${key}\0` }) !== null);
       if (version !== undefined) assertSame(version, this.#model.get(key) ?? null);
       if (version != null) keyCount += 1;
@@ -209,10 +216,11 @@ class Pair {
 }
 
 test('the cache matches a map through splits, joins, holds, evictions, resizes and fills that overlap writes', async () => {
+  const limits = fc.record({ leafKeys: fc.constantFrom(1, 2, 4, 128), maxPinnedBytes: fc.constantFrom(0, 1 << 30) });
   const runs = fc.array(steps, { minLength: 40, maxLength: 100 });
   await fc.assert(
-    fc.asyncProperty(budgets, fc.constantFrom(1, 2, 4, 128), runs, async (maxBytes, leafKeys, run) => {
-      const pair = new Pair(maxBytes, leafKeys);
+    fc.asyncProperty(budgets, limits, runs, async (maxBytes, drawn, run) => {
+      const pair = new Pair(newCache(maxBytes, drawn));
       for (const step of run) await pair.run(step);
       pair.finish();
     }),
@@ -221,7 +229,7 @@ test('the cache matches a map through splits, joins, holds, evictions, resizes a
 });
 
 function cacheWith(maxBytes: number, keyCount: number, valueBytes: (n: number) => number): RangeCache {
-  const cache = new RangeCache(maxBytes, 128, { revision: 1, keyCount: 0 });
+  const cache = newCache(maxBytes);
   overwrite(cache, keyCount, valueBytes);
   return cache;
 }
@@ -237,20 +245,45 @@ test('100 MB of values of 1 to 4 KB fit in 128 MiB', () => {
   assert.equal(cache.keyCount, 40_000);
 });
 
-test('a value pins no other memory', () => {
-  const cache = cacheWith(1 << 20, 2, (n) => (n === 0 ? 1025 : 10));
-  const [large, small] = cache.find(ALL)!;
-  assert.equal(large!.value!.buffer.byteLength, 1025);
-  assert.equal(cache.get(nameOf(0), large!.key)!.value, large!.value);
-  assert.notEqual(small!.value!.buffer, VALUES.buffer);
-  assert.notEqual(cache.get(nameOf(1), small!.key)!.value!.buffer, small!.value!.buffer);
+test('a large value pins no other memory, and a single key pins no leaf', () => {
+  const cache = cacheWith(1 << 20, 2, (n) => (n === 0 ? MAX_PACKED_VALUE_BYTES + 1 : 2000));
+  const [large, packed] = cache.find(ALL)!;
+  assert.equal(large!.value!.buffer.byteLength, large!.valueBytes);
+  assert.equal(cache.get(nameOf(0), large!.key, 'Request')!.value, large!.value);
+  assert.notEqual(packed!.value!.buffer, VALUES.buffer);
+  assert.notEqual(cache.get(nameOf(1), packed!.key, 'Request')!.value!.buffer, packed!.value!.buffer);
+});
+
+test('values of 4 KB share few buffers', () => {
+  const versions = cacheWith(10 << 20, 1000, () => 4000).find(ALL)!;
+  assert.ok(new Set(versions.map(({ value }) => value!.buffer)).size < 70);
+});
+
+test('a batch copies a bounded amount of values, and the next one starts again', () => {
+  const cache = cacheWith(30 << 20, 1000, () => 16_000);
+  const hasValue = (n: number, reader: Reader): boolean =>
+    cache.get(nameOf(n), Buffer.from(nameOf(n)), reader)!.value !== null;
+  const copied = cache.findDetached(ALL, 1000)!.filter(({ value }) => value !== null).length;
+  assert.equal(copied, Math.floor((8 << 20) / 16_000));
+  assert.deepEqual([hasValue(0, 'Batch'), hasValue(0, 'Request')], [false, true]);
+  cache.advanceTo(3);
+  assert.ok(hasValue(0, 'Batch'));
+});
+
+test('writes during one long list evict leaves rather than double a large cache', () => {
+  const cache = newCache(10 << 20, { maxPinnedBytes: 1 << 20 });
+  overwrite(cache, 2000, () => 4000);
+  const { sizeBytes } = cache;
+  cache.hold(ALL);
+  overwrite(cache, 2000, () => 4000);
+  assert.ok(cache.sizeBytes + cache.pinnedBytes < sizeBytes + 1.2 * 2 ** 20);
 });
 
 test('the values that only a reader holds are counted apart, and shared values once', () => {
-  const cache = cacheWith(10 << 20, 1000, () => 4000);
+  const cache = cacheWith(30 << 20, 1000, () => 20_000);
   const { sizeBytes } = cache;
   const held = cache.hold(ALL)!;
-  overwrite(cache, 500, () => 4000);
+  overwrite(cache, 500, () => 20_000);
   assert.ok(Math.abs(cache.sizeBytes / sizeBytes - 1) < 0.02, `${cache.sizeBytes} after ${sizeBytes}`);
   assert.ok(Math.abs(cache.pinnedBytes / sizeBytes - 0.5) < 0.02, `${cache.pinnedBytes} of ${sizeBytes}`);
   held.release();
@@ -304,20 +337,26 @@ test('deleted keys free their memory', () => {
   assert.ok(cache.sizeBytes < 2000, `${cache.sizeBytes} bytes`);
 });
 
-test('an overflow evicts all leaves that were never listed, and then the least recently listed', () => {
+test('an overflow keeps what fits: listed leaves, and then recently changed ones', () => {
   const cache = cacheWith(10 << 20, 1000, () => 4000);
-  const [older, newer] = [100, 900].map((n) => ({ from: nameOf(n), to: nameOf(n + 1) })) as [TextSpan, TextSpan];
-  cache.find(older);
-  cache.find(newer);
-  cache.resize(cache.sizeBytes - 1);
-  assert.ok(cache.keyCount <= 256);
-  assert.deepEqual([cache.count(older), cache.count(newer)], [1, 1]);
-  cache.resize(cache.sizeBytes - 1);
-  assert.deepEqual([cache.count(older), cache.count(newer)], [null, 1]);
+  const spans = [300, 900, 100].map((n) => ({ from: nameOf(n), to: `${nameOf(n)}\0` }));
+  cache.find(spans[0]!);
+  cache.find(spans[1]!);
+  cache.advanceTo(3);
+  cache.set(nameOf(100), versionOf(nameOf(100), 4000, 3));
+  const keptIn = (maxBytes: number): boolean[] => {
+    cache.resize(maxBytes);
+    return spans.map((span) => cache.firstGapIn(span) === null);
+  };
+  keptIn(cache.sizeBytes - 1);
+  assert.ok(cache.keyCount > 900 && cache.keyCount < 1000, `${cache.keyCount} keys`);
+  assert.deepEqual(keptIn(300_000), [true, true, true]);
+  assert.deepEqual(keptIn(200_000), [true, true, false]);
+  assert.deepEqual(keptIn(100_000), [false, true, false]);
 });
 
 test('a fill is abandoned rather than keep many changes in memory', async () => {
-  const cache = new RangeCache(1 << 30, 128, { revision: 1, keyCount: 1 });
+  const cache = newCache(1 << 30, { keyCount: 1 });
   const end = beginFill(cache, ALL, false);
   overwrite(cache, 200, () => 60_000);
   assert.equal(await end(1, { versions: [], to: null }), null);
@@ -325,7 +364,7 @@ test('a fill is abandoned rather than keep many changes in memory', async () => 
 });
 
 test('a range that is loaded empty may have had keys at earlier revisions', async () => {
-  const cache = new RangeCache(1 << 20, 128, { revision: 9, keyCount: 1 });
+  const cache = newCache(1 << 20, { revision: 9, keyCount: 1 });
   const span = { from: 'a', to: 'b' };
   await beginFill(cache, span, true)(9, { versions: [], to: span.to });
   assert.equal(cache.hold(span)?.changedAt, 9);

@@ -1,8 +1,8 @@
 /**
  * Holds the newest versions of key ranges in memory, as a sorted list of leaves (leaf.ts). A store that fits is held
- * whole, so its reads and writes never wait for the engine. A larger store keeps the ranges that clients list
- * (memory/ranges/range-loader.ts). The cache always matches the applied state, because the store updates it when each
- * batch becomes visible to readers.
+ * whole, so its reads and writes never wait for the engine. Of a larger store, the cache keeps what fits, and prefers
+ * the ranges that clients list (memory/ranges/range-loader.ts). The cache always matches the applied state, because the
+ * store updates it when each batch becomes visible to readers.
  *
  * Keys are latin1 strings, which sort in byte order. A reader that holds leaves has a snapshot, because a change
  * replaces a held leaf with a copy. The replaced leaves are outside the budget, because no eviction could free them.
@@ -10,31 +10,41 @@
 
 import { invariant } from '../../commands/errors.ts';
 import type { NewestVersion } from '../../engine/applied-batch.ts';
-import type { Version } from '../../engine/layout/row-values.ts';
+import { MAX_KEPT_VALUE_BYTES, type Version } from '../../engine/layout/row-values.ts';
 import type { ReadView, StoreView } from '../../engine/store-view.ts';
+import type { Thresholds } from '../../engine/thresholds.ts';
 import type { KeyRanges } from '../../keys/key-ranges.ts';
 import { keysOf, type TextSpan } from '../../keys/text-span.ts';
 import { Fill, type KeyChange, type VersionPage } from '../fill.ts';
 import { firstEndingAfter, HeldRange, partsOf } from './held-range.ts';
-import { cachedBytes, Leaf, type LeafPart, type Meter } from './leaf.ts';
+import { cachedBytes, Leaf, type LeafPart, type LeafSize, MAX_PACKED_VALUE_BYTES, sizeWith } from './leaf.ts';
+import { LeafMemory } from './leaf-memory.ts';
 
 /** A leaf splits at these sizes. They bound the time to copy it, the memory that a view pins, and one eviction. */
-const MAX_LEAF_BYTES = { packed: 64 << 10, separate: 512 << 10 };
+const MAX_LEAF_BYTES = { packed: 128 << 10, separate: 512 << 10 };
+/** A fill leaves space for new keys. */
+const FILLED_FULLNESS = 7 / 8;
+const EMPTY: LeafSize = { count: 0, packedBytes: 0, separateBytes: 0 };
 /** The leaves that keep their decoded versions, which take up to 3 MB outside the budget. */
 const MAX_DECODED_LEAVES = 64;
 /** A synchronous read decodes or counts at most this many versions. */
 const MAX_FOUND_KEYS = 4096;
 /** Limits the keys that one synchronous read copies. */
 const DETACHED_KEYS = { maxBytes: 1 << 20, keysOnly: true };
+/** A batch of small entries can read many keys. Beyond this size, it gets their versions without the larger values. */
+const MAX_COPIED_BYTES_PER_BATCH = 8 << 20;
 /** A fill is abandoned if the changes that it must replay exceed this size. */
 const MAX_REPLAYED_BYTES = 8 << 20;
 /** An eviction frees more than necessary, because it sorts all leaves. */
-const EVICTION_TARGET = 0.9;
+const EVICTION_TARGET = 0.95;
 /** While readers pin more than this part of the budget, further lists read the engine. */
 const MAX_PINNED_SHARE = 1 / 4;
 
-/** The budget that was exceeded. */
-export type Eviction = { readonly maxBytes: number };
+/** The budget that was exceeded, and the size that remained. */
+export type Eviction = { readonly maxBytes: number; readonly keptBytes: number };
+
+/** A request limits its own copies. The reads of a batch share `MAX_COPIED_BYTES_PER_BATCH`. */
+export type Reader = 'Request' | 'Batch';
 
 /** The limits of a synchronous read. */
 export type FindLimits = {
@@ -48,7 +58,8 @@ export type FindLimits = {
 export class RangeCache {
   readonly #fill = new Fill<KeyChange & NewestVersion>(MAX_REPLAYED_BYTES);
   readonly #leafKeys: number;
-  readonly #meter: Meter = { bytes: 0 };
+  readonly #maxPinnedBytes: number;
+  readonly #memory = new LeafMemory();
   /** Oldest first. */
   readonly #decoded = new Set<Leaf>();
   /** Sorted by key, without overlaps. */
@@ -58,13 +69,18 @@ export class RangeCache {
   #sizeBytes = 0;
   #keyCount = 0;
   #readCount = 0;
+  #copiedBytes = 0;
   #lastEviction: Eviction | null = null;
 
-  constructor(maxBytes: number, leafKeys: number, applied: { readonly revision: number; readonly keyCount: number }) {
-    this.#maxBytes = maxBytes;
-    this.#leafKeys = leafKeys;
+  constructor(
+    limits: Pick<Thresholds, 'rangeCacheBytes' | 'leafKeys' | 'maxPinnedBytes'>,
+    applied: { readonly revision: number; readonly keyCount: number },
+  ) {
+    this.#maxBytes = limits.rangeCacheBytes;
+    this.#leafKeys = limits.leafKeys;
+    this.#maxPinnedBytes = limits.maxPinnedBytes;
     this.#revision = applied.revision;
-    if (applied.keyCount === 0) this.#insert({ from: '', to: null }, [], false);
+    if (applied.keyCount === 0) this.#insert({ from: '', to: null }, [], [], false);
   }
 
   get maxBytes(): number {
@@ -77,7 +93,12 @@ export class RangeCache {
 
   /** The memory that only readers still hold. */
   get pinnedBytes(): number {
-    return this.#meter.bytes - this.#sizeBytes;
+    return this.#memory.bytes - this.#sizeBytes;
+  }
+
+  /** Whether readers pin so much that neither lists nor a fill of the whole store may add to it. */
+  get isPinned(): boolean {
+    return this.pinnedBytes > Math.min(MAX_PINNED_SHARE * this.#maxBytes, this.#maxPinnedBytes / 2);
   }
 
   get keyCount(): number {
@@ -94,11 +115,12 @@ export class RangeCache {
   }
 
   /** The newest version of a key, null if it does not exist, or undefined if it is not cached. It pins no leaf. */
-  get(keyText: string, key: Buffer): Version | null | undefined {
+  get(keyText: string, key: Buffer, reader: Reader): Version | null | undefined {
     const leaf = this.#leaves[this.#indexOf(keyText)];
     if (leaf === undefined) return undefined;
     const n = leaf.positionOf(keyText);
-    return leaf.hasAt(n, keyText) ? leaf.detachedAt(n, key) : null;
+    if (!leaf.hasAt(n, keyText)) return null;
+    return reader === 'Batch' ? this.#detachForBatch(leaf, n, key) : leaf.detachedAt(n, key, Number.POSITIVE_INFINITY);
   }
 
   /** The versions of a range, or null unless they are cached and within the limits. They pin their leaves. */
@@ -117,13 +139,14 @@ export class RangeCache {
     return versions;
   }
 
-  /** Like `find`, for versions that may be kept for long. */
+  /** Like `find`, for a batch, which may keep the versions for long. */
   findDetached(span: TextSpan, maxKeys: number): Version[] | null {
     const parts = this.#partsWithin(span, { maxKeys, items: DETACHED_KEYS });
     if (parts === null) return null;
     const versions: Version[] = [];
     for (const { leaf, start, end } of parts)
-      for (let n = start; n < end; n += 1) versions.push(leaf.detachedAt(n, Buffer.from(leaf.keyTextAt(n), 'latin1')));
+      for (let n = start; n < end; n += 1)
+        versions.push(this.#detachForBatch(leaf, n, Buffer.from(leaf.keyTextAt(n), 'latin1')));
     return versions;
   }
 
@@ -134,7 +157,7 @@ export class RangeCache {
 
   /** A snapshot of a range or of its first keys, or null if the engine must serve them. The caller must release it. */
   hold(span: TextSpan, firstKeys?: number): HeldRange | null {
-    if (this.pinnedBytes > MAX_PINNED_SHARE * this.#maxBytes) return null;
+    if (this.isPinned) return null;
     const parts = this.#read(span, firstKeys);
     return parts && new HeldRange(parts);
   }
@@ -154,9 +177,10 @@ export class RangeCache {
   /** Starts a batch. Call before `set` or `drop`. */
   advanceTo(revision: number): void {
     this.#revision = revision;
+    this.#copiedBytes = 0;
   }
 
-  /** Records a key's newest version, or null for a delete. Returns whether a leaf covered the key. */
+  /** Records a key's newest version, or null for a delete. Returns whether a leaf has taken the change. */
   set(keyText: string, version: Version | null): boolean {
     if (this.#change(keyText, version)) {
       this.#evictIfFull();
@@ -193,23 +217,48 @@ export class RangeCache {
     isListed: boolean,
   ): Promise<VersionPage | null> {
     return this.#fill.step(readView, gap, read, ({ versions, to }, changes) => {
-      const stored = versions.map((version) => ({ keyText: version.key.toString('latin1'), version }));
-      this.#insert({ from: gap.from, to }, [...stored, ...changes], isListed);
+      this.#insert({ from: gap.from, to }, versions, changes, isListed);
     });
   }
 
-  /** @param versions all keys of the span. A later version of a key replaces an earlier one. */
-  #insert({ from, to }: TextSpan, versions: readonly NewestVersion[], isListed: boolean): void {
-    const leaf = new Leaf({ from, to }, this.#meter);
-    leaf.changedAt = this.#revision;
-    leaf.readAt = isListed ? ++this.#readCount : 0;
-    const at = firstEndingAfter(this.#leaves, leaf.from);
+  /** @param stored all keys of the span before the changes, in order */
+  #insert(span: TextSpan, stored: readonly Version[], changes: readonly NewestVersion[], isListed: boolean): void {
+    const at = firstEndingAfter(this.#leaves, span.from);
     const next = this.#leaves[at];
-    invariant(next === undefined || (to !== null && to <= next.from), 'a fill overlaps a cached range');
-    this.#replace(at, 0, leaf);
-    for (const { keyText, version } of versions) this.#change(keyText, version);
-    this.#joinNeighbors(at);
+    invariant(next === undefined || (span.to !== null && span.to <= next.from), 'a fill overlaps a cached range');
+    const leaves = this.#leavesOf(span, stored);
+    const readAt = isListed ? ++this.#readCount : 0;
+    for (const leaf of leaves) {
+      leaf.changedAt = this.#revision;
+      leaf.readAt = readAt;
+    }
+    this.#replace(at, 0, ...leaves);
+    this.#joinIfSmall(at + leaves.length - 1);
+    this.#joinIfSmall(at - 1);
+    for (const { keyText, version } of changes) this.#change(keyText, version);
     this.#evictIfFull();
+  }
+
+  #leavesOf(span: TextSpan, versions: readonly Version[]): Leaf[] {
+    const leaves: Leaf[] = [];
+    let { from } = span;
+    let start = 0;
+    let size = EMPTY;
+    for (const [n, version] of versions.entries()) {
+      size = sizeWith(size, version);
+      if (n === start || this.#fullness(size) <= FILLED_FULLNESS) continue;
+      const to = version.key.toString('latin1');
+      leaves.push(new Leaf({ from, to }, this.#memory, [], versions.slice(start, n)));
+      [from, start, size] = [to, n, sizeWith(EMPTY, version)];
+    }
+    return [...leaves, new Leaf({ from, to: span.to }, this.#memory, [], versions.slice(start))];
+  }
+
+  #detachForBatch(leaf: Leaf, n: number, key: Buffer): Version {
+    const leftBytes = Math.max(MAX_KEPT_VALUE_BYTES, MAX_COPIED_BYTES_PER_BATCH - this.#copiedBytes);
+    const version = leaf.detachedAt(n, key, leftBytes);
+    if (version.valueBytes <= MAX_PACKED_VALUE_BYTES) this.#copiedBytes += version.value?.length ?? 0;
+    return version;
   }
 
   #partsWithin(span: TextSpan, { firstKeys, maxKeys = MAX_FOUND_KEYS, items }: FindLimits): LeafPart[] | null {
@@ -237,7 +286,12 @@ export class RangeCache {
     if (at === -1) return false;
     let leaf = this.#leaves[at]!;
     if (leaf.isShared) {
-      leaf = new Leaf(leaf, this.#meter, [whole(leaf)]);
+      // Writes during one long list could otherwise double a large cache.
+      if (this.pinnedBytes > this.#maxPinnedBytes) {
+        this.#replace(at, 1);
+        return false;
+      }
+      leaf = new Leaf(leaf, this.#memory, [whole(leaf)]);
       this.#replace(at, 1, leaf);
     }
     this.#count(leaf, -1);
@@ -253,8 +307,8 @@ export class RangeCache {
     const leaf = this.#leaves[at]!;
     const middle = leaf.count >>> 1;
     const keyText = leaf.keyTextAt(middle);
-    const low = new Leaf({ from: leaf.from, to: keyText }, this.#meter, [{ leaf, start: 0, end: middle }]);
-    const high = new Leaf({ from: keyText, to: leaf.to }, this.#meter, [{ leaf, start: middle, end: leaf.count }]);
+    const low = new Leaf({ from: leaf.from, to: keyText }, this.#memory, [{ leaf, start: 0, end: middle }]);
+    const high = new Leaf({ from: keyText, to: leaf.to }, this.#memory, [{ leaf, start: middle, end: leaf.count }]);
     this.#replace(at, 1, low, high);
   }
 
@@ -268,10 +322,10 @@ export class RangeCache {
     const high = this.#leaves[at + 1];
     if (low === undefined || low.to !== high?.from) return;
     if (this.#fullness(low) + this.#fullness(high) > 1 / 2) return;
-    this.#replace(at, 2, new Leaf({ from: low.from, to: high.to }, this.#meter, [whole(low), whole(high)]));
+    this.#replace(at, 2, new Leaf({ from: low.from, to: high.to }, this.#memory, [whole(low), whole(high)]));
   }
 
-  #fullness({ count, packedBytes, separateBytes }: Leaf): number {
+  #fullness({ count, packedBytes, separateBytes }: LeafSize): number {
     return Math.max(
       count / this.#leafKeys,
       packedBytes / MAX_LEAF_BYTES.packed,
@@ -300,17 +354,17 @@ export class RangeCache {
     leaf.forgetDecoded();
   }
 
-  /** Evicts all leaves that no range read has used, so that a large store pays nothing for them, and then the oldest. */
+  /** Evicts the least recently listed leaves. Of those that were never listed, it keeps the most recently changed. */
   #evictIfFull(): void {
     if (this.sizeBytes <= this.#maxBytes || this.#leaves.length === 0) return;
     const evicted = new Set<Leaf>();
-    for (const leaf of this.#leaves.toSorted((a, b) => a.readAt - b.readAt)) {
-      if (leaf.readAt > 0 && this.sizeBytes <= EVICTION_TARGET * this.#maxBytes) break;
+    for (const leaf of this.#leaves.toSorted((a, b) => a.readAt - b.readAt || a.changedAt - b.changedAt)) {
+      if (this.sizeBytes <= EVICTION_TARGET * this.#maxBytes) break;
       evicted.add(leaf);
       this.#retire(leaf);
     }
     this.#leaves = this.#leaves.filter((leaf) => !evicted.has(leaf));
-    this.#lastEviction = { maxBytes: this.#maxBytes };
+    this.#lastEviction = { maxBytes: this.#maxBytes, keptBytes: this.#sizeBytes };
   }
 
   /** The index of the leaf that covers the key, or -1. */

@@ -1,6 +1,6 @@
 /**
- * Fills the range cache in background steps: with the whole store if it fits, and otherwise with each range that
- * misses twice. A lock that has a new name each time thus costs no fill.
+ * Fills the range cache in background steps: with as much of the store as fits, and with each range that misses twice.
+ * A lock that has a new name each time thus costs no fill.
  *
  * A fill is wasted if ranges evict each other. A token bucket therefore limits these fills to a small part of the work
  * of the reads that missed.
@@ -31,6 +31,10 @@ const TRIP_BYTES = 8 << 10;
 const REFILL_SHARE = 1 / 32;
 /** After an overflow, the store is loaded again once the demand has dropped to this part of what it was. */
 const RELOAD_DEMAND = 0.9;
+/** A store that may not fit fills this part of the budget, or of what the last eviction has kept. */
+const PARTIAL_SHARE = 0.9;
+/** Covers the spare capacity and the objects of leaves, which `cachedBytes` does not count. */
+const NEEDED_RATIO = 1.3;
 
 /** What a read has seen of a range. */
 export type Sample = { readonly keyCount: number; readonly bytes: number };
@@ -43,6 +47,7 @@ export class RangeLoader {
   readonly #misses = new Set<number>();
   readonly #queue: Load[] = [];
   readonly #size: StoreSize;
+  #keyCount: number;
   #spentBytes = 0;
   #notedEviction: Eviction | null = null;
   /**
@@ -53,11 +58,20 @@ export class RangeLoader {
 
   constructor(ranges: RangeCache, keyCount: number) {
     this.#ranges = ranges;
+    this.#keyCount = keyCount;
     this.#size = new StoreSize(keyCount);
+  }
+
+  /** A budget that holds the whole store, or null until the store is loaded or measured. */
+  get neededBytes(): number | null {
+    if (this.#ranges.keyCount === this.#keyCount) return this.#ranges.sizeBytes;
+    const bytes = this.#size.estimatedBytes;
+    return bytes === null ? null : Math.ceil(NEEDED_RATIO * bytes);
   }
 
   /** Call after the batch has updated the cache. */
   applied(batch: AppliedBatch): void {
+    this.#keyCount = batch.meta.applied.keyCount;
     this.#size.applied(batch);
     this.#noteOverflow();
   }
@@ -88,14 +102,10 @@ export class RangeLoader {
     return true;
   }
 
-  /**
-   * Loads up to `maxRows` keys, and returns true if more may remain. Calls must not overlap.
-   *
-   * @param keyCount the number of keys in the store
-   */
-  async step(readView: ReadView, keyCount: number, maxRows: number): Promise<boolean> {
+  /** Loads up to `maxRows` keys, and returns true if more may remain. Calls must not overlap. */
+  async step(readView: ReadView, maxRows: number): Promise<boolean> {
     const load = this.#queue[0];
-    if (load === undefined) return this.#loadStore(readView, keyCount, maxRows);
+    if (load === undefined) return this.#loadStore(readView, maxRows);
     const isAffordable = load.leftBytes > 0 && this.#spentBytes < this.#ranges.maxBytes;
     const gap = isAffordable ? this.#ranges.firstGapIn(load.span) : null;
     const filled = gap && (await this.#fill(readView, gap, maxRows, true));
@@ -108,16 +118,22 @@ export class RangeLoader {
     return true;
   }
 
-  async #loadStore(readView: ReadView, keyCount: number, maxRows: number): Promise<boolean> {
-    const { maxBytes } = this.#ranges;
-    const gap = keyCount * cachedBytes(0, 0) < maxBytes ? this.#ranges.firstGapIn(ALL_KEYS) : null;
+  async #loadStore(readView: ReadView, maxRows: number): Promise<boolean> {
+    const { maxBytes, isPinned } = this.#ranges;
+    const gap = maxBytes === 0 || isPinned ? null : this.#ranges.firstGapIn(ALL_KEYS);
     if (gap === null) return false;
     this.#noteOverflow();
     if (this.#overflowDemand !== null && this.#size.bytes / maxBytes < RELOAD_DEMAND * this.#overflowDemand)
       this.#overflowDemand = null;
-    if (this.#overflowDemand !== null || this.#size.bytes >= maxBytes)
-      return this.#size.step(readView, maxBytes, maxRows);
+    const fits = this.#overflowDemand === null && this.#size.bytes < maxBytes;
+    if (!fits && !this.#hasFreeSpace) return this.#size.step(readView, maxBytes, maxRows);
     return (await this.#fill(readView, gap, maxRows, false)) !== null;
+  }
+
+  /** False after an eviction, however much that has freed. The same keys would otherwise be loaded and evicted forever. */
+  get #hasFreeSpace(): boolean {
+    const { sizeBytes, maxBytes, lastEviction } = this.#ranges;
+    return sizeBytes < PARTIAL_SHARE * (lastEviction?.maxBytes === maxBytes ? lastEviction.keptBytes : maxBytes);
   }
 
   #noteOverflow(): void {
