@@ -195,6 +195,11 @@ export function summaryLines(
     ),
     ...statuses.map(({ name, version }) => ({ name, fact: `version ${version}` })),
   ];
+  return linesByFact(facts);
+}
+
+/** One line per fact, with the members to which it applies. */
+export function linesByFact(facts: readonly { readonly name: string; readonly fact: string }[]): string[] {
   return [...Map.groupBy(facts, ({ fact }) => fact)].map(([fact, members]) =>
     printable(`${fact}: ${[...new Set(members.map(({ name }) => name))].sort().join(', ')}`),
   );

@@ -391,11 +391,11 @@ spec:
                         - error
                       type: string
                     settings:
-                      description: "Further member settings as strings, by flag name: auth-token, browser-hosts, max-append-size, max-appends-in-flight, max-uncommitted-size, max-writes-in-flight, max-writes-in-flight-size, memory-limit, scrub-interval, slow-leader-handover, warning-apply-duration, warning-unary-request-duration, watch-progress-notify-interval, watcher-queue-size. An image that lacks a setting ignores it. A change restarts the members one at a time."
+                      description: "Further member settings as strings, by flag name: auth-token, browser-hosts, cache-size, max-append-size, max-appends-in-flight, max-uncommitted-size, max-writes-in-flight, max-writes-in-flight-size, memory-limit, scrub-interval, slow-leader-handover, warning-apply-duration, warning-unary-request-duration, watch-progress-notify-interval, watcher-queue-size. An image that lacks a setting ignores it. A change restarts the members one at a time."
                       maxProperties: 64
                       x-kubernetes-validations:
-                        - rule: self.all(k, k in ['auth-token', 'browser-hosts', 'max-append-size', 'max-appends-in-flight', 'max-uncommitted-size', 'max-writes-in-flight', 'max-writes-in-flight-size', 'memory-limit', 'scrub-interval', 'slow-leader-handover', 'warning-apply-duration', 'warning-unary-request-duration', 'watch-progress-notify-interval', 'watcher-queue-size'])
-                          message: "config.settings accepts only auth-token, browser-hosts, max-append-size, max-appends-in-flight, max-uncommitted-size, max-writes-in-flight, max-writes-in-flight-size, memory-limit, scrub-interval, slow-leader-handover, warning-apply-duration, warning-unary-request-duration, watch-progress-notify-interval, watcher-queue-size: the operator manages the other settings"
+                        - rule: self.all(k, k in ['auth-token', 'browser-hosts', 'cache-size', 'max-append-size', 'max-appends-in-flight', 'max-uncommitted-size', 'max-writes-in-flight', 'max-writes-in-flight-size', 'memory-limit', 'scrub-interval', 'slow-leader-handover', 'warning-apply-duration', 'warning-unary-request-duration', 'watch-progress-notify-interval', 'watcher-queue-size'])
+                          message: "config.settings accepts only auth-token, browser-hosts, cache-size, max-append-size, max-appends-in-flight, max-uncommitted-size, max-writes-in-flight, max-writes-in-flight-size, memory-limit, scrub-interval, slow-leader-handover, warning-apply-duration, warning-unary-request-duration, watch-progress-notify-interval, watcher-queue-size: the operator manages the other settings"
                       type: object
                       additionalProperties:
                         maxLength: 1024

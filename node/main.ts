@@ -221,8 +221,7 @@ async function serve(site: Site, started: Started, hooks: MemberHooks): Promise<
   const { config, mode, addresses, log, signal, fail, importProbes } = site;
   const { member, bootstrap, network, metrics, rootPassword } = started;
   const { ending } = site.lifetime;
-  const cacheBytes = (): number => member.replica?.state.store?.cacheStats().bytes ?? 0;
-  const pressure = trackMemoryLimit(config, member.admission, cacheBytes, log);
+  const pressure = trackMemoryLimit(config, member, log);
   const tokens = withRekeying(started.tokens, member, { timeoutMs: config.requestTimeoutMs, log, signal });
   let port: ClientPort | null = null;
   try {

@@ -44,7 +44,7 @@ RocksDB's buffers and cache take about 65 MiB. This table gives the upper bound 
 | Pending writes | \`--max-writes-in-flight-size\` for this member's clients, plus twice \`--max-uncommitted-size\` |
 | Requests, responses, watches, connections and RocksDB indexes | See [Resource limits](limits.md). |
 | Recent events, for watchers that reconnect | 8 MiB |
-| [Range cache](sizing.md#range-cache) | 1/8 of the memory limit, up to 128 MiB, or 4 MiB under memory pressure. Loading and decoding take up to 11 MiB more, and lists in progress keep the data that writes replace. |
+| [Range cache](sizing.md#range-cache) | \`--cache-size\`, or less under memory pressure. Loading, decoding and spare buffers take up to 24 MiB more, and lists in progress keep up to 128 MiB that writes replace. |
 | Cache of the latest versions of other keys | 16 MiB |
 | Cache of large values and encoded lists | 1/16 of the memory budget, up to 6 MiB. It counts as used. |
 | Sizes of overwritten values, with a backend quota | 1/64 of the memory budget at startup, up to 4 MiB. It counts toward that budget. |

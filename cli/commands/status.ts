@@ -1,5 +1,6 @@
 /** `quorate status` */
 import type { Command } from 'commander';
+import { cacheLines } from '../cache-lines.ts';
 import { certificateWarnings } from '../certificate-warnings.ts';
 import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
 import {
@@ -25,7 +26,7 @@ export function define(command: Command): void {
         'after',
         `
 Each member reports its own view. LAG is the number of committed entries that it has not applied yet.
-Standard error shows the newest revision, the versions, and the cluster IDs if they differ.
+Standard error shows the newest revision, the versions, the cluster IDs if they differ, and whether the store fits the cache.
 The exit code is 1 if any member is unhealthy.
 Warnings name certificates that expire within 30 days, problems with TLS files, and roles that have no effect.
 Every member of the cluster has a row. A default endpoint has none if it is silent and belongs to no member.
@@ -59,6 +60,7 @@ function printTable(views: readonly (MemberView | UnlocatedMember)[], options: S
   const footer = [
     ...(revisions.length > 0 ? [`revision ${Math.max(...revisions)}`] : []),
     ...(verbose === true ? [] : summaryLines(statuses, true)),
+    ...cacheLines(statuses),
   ];
   if (footer.length > 0) process.stderr.write(`\n${footer.join('\n')}\n`);
   for (const warning of certificateWarnings(statuses, Date.now())) printWarning(warning);

@@ -67,6 +67,8 @@ export type ApiStatus = {
   no_space?: boolean;
   /** Present if the member has a backend quota (`--quota-backend-bytes`). */
   backend_quota?: { limit_bytes: number; used_bytes: number };
+  /** The range cache. `needed_bytes` is a capacity that holds the whole store, and is absent until that is measured. */
+  cache?: { capacity_bytes: number; holds_store: boolean; needed_bytes?: number };
   /** Present if the data directory was deleted. The member still runs, but loses its data when it stops. */
   data_directory_deleted?: true;
   /**

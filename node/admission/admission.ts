@@ -48,6 +48,7 @@ export class Admission {
   cacheLimitBytes: number = Number.POSITIVE_INFINITY;
   readonly #listeners: ((request: ClientRequest) => void)[] = [];
   #lastRequestId = 0;
+  #yieldedRequestId = 0;
 
   constructor(limits: AdmissionLimits, clock: Clock, progress: ApplyProgress = UP_TO_DATE) {
     this.clock = clock;
@@ -83,6 +84,17 @@ export class Admission {
     client.lastActiveMs = request.startedMs;
     this.requests.set(request.id, request);
     return request;
+  }
+
+  /** Runs a step of background work, and then rests if clients have started requests since the last rest. */
+  async yieldingToClients<T>(step: () => Promise<T>): Promise<T> {
+    const rest = this.scheduler.throttle();
+    const result = await step();
+    if (this.#lastRequestId !== this.#yieldedRequestId) {
+      this.#yieldedRequestId = this.#lastRequestId;
+      await rest();
+    }
+    return result;
   }
 
   onRequestEnd(listener: (request: ClientRequest) => void): void {

@@ -1,17 +1,29 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { CacheBudget } from './cache-budget.ts';
+import { CACHE_SHARE, CacheBudget } from './cache-budget.ts';
 
 const MINUTE_MS = 60_000;
 
-/** Returns a function that yields the budget in MiB at a minute. */
+/** Returns a function that yields the budget in MiB at a minute. Pressure drops the cache. */
 function budget() {
-  const subject = new CacheBudget();
-  return (minute: number, { limitMiB = 512, isUnderPressure = false } = {}) =>
-    subject.update(limitMiB * 2 ** 20, isUnderPressure, minute * MINUTE_MS) / 2 ** 20;
+  const subject = new CacheBudget(CACHE_SHARE.byDefault);
+  subject.update(512 * 2 ** 20, false, 0);
+  return (minute: number, { limitMiB = 512, isUnderPressure = false } = {}) => {
+    const bytes = subject.update(limitMiB * 2 ** 20, isUnderPressure, minute * MINUTE_MS);
+    if (isUnderPressure) subject.shrink('Drop', bytes, minute * MINUTE_MS);
+    return subject.update(limitMiB * 2 ** 20, isUnderPressure, minute * MINUTE_MS) / 2 ** 20;
+  };
 }
 
 const PRESSURE = { isUnderPressure: true };
+
+test('steps start from the size of the cache, are bounded, and end at the minimum even if reads pin memory', () => {
+  const subject = new CacheBudget(CACHE_SHARE.atMost);
+  const budgetMiB = (): number => Math.floor(subject.update(2 ** 31, true, 0) / 2 ** 20);
+  const budgets = [budgetMiB()];
+  while (subject.shrink('Step', 400 << 20, 0)) budgets.push(budgetMiB());
+  assert.deepEqual(budgets, [1024, 336, 272, 208, 156, 117, 87, 65, 49, 37, 27, 19, 11, 4]);
+});
 
 test('the cache stays small until a minute after the pressure has ended, however long that lasted', () => {
   const at = budget();

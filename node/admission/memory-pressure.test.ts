@@ -1,15 +1,23 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { ManualClock } from '../../test/harness/manual-clock.ts';
-import { watchMemoryPressure } from './memory-pressure.ts';
+import { type Shrink, watchMemoryPressure } from './memory-pressure.ts';
 
-function watch(trim: (clock: ManualClock) => void = () => {}) {
+function watch(trim: (clock: ManualClock) => void = () => {}, shrinks: Shrink[] = []) {
   const clock = new ManualClock();
   const state = { limitMiB: 512, socketMiB: 0, liveMiB: 200, cacheMiB: 0, garbageMiB: 0 };
   const seen = { reclaims: 0, isUnderPressure: false };
   const memory = {
     residentBytes: () => (state.liveMiB + state.cacheMiB + state.garbageMiB) * 2 ** 20,
     cacheBytes: () => state.cacheMiB * 2 ** 20,
+    shrinkCache(how: Shrink) {
+      const freedMiB = Math.min(state.cacheMiB, how === 'Step' ? 16 : Number.POSITIVE_INFINITY);
+      if (freedMiB === 0) return false;
+      state.cacheMiB -= freedMiB;
+      state.garbageMiB += freedMiB;
+      shrinks.push(how);
+      return true;
+    },
     trim: () => trim(clock),
     reclaim() {
       state.garbageMiB = 0;
@@ -38,6 +46,27 @@ test('live memory near the limit is pressure, and only growth repeats the collec
   assert.deepEqual(after({ garbageMiB: 10 }), [1, true]);
   assert.deepEqual(after({ garbageMiB: 20 }), [2, true]);
   assert.deepEqual(after({ liveMiB: 300 }), [2, false]);
+});
+
+test('pressure shrinks the cache by one step per check, until there is space for garbage', () => {
+  const shrinks: Shrink[] = [];
+  const after = watch(undefined, shrinks);
+  assert.deepEqual(after({ cacheMiB: 220 }, 0), [1, true]);
+  assert.deepEqual(shrinks, ['Step']);
+  assert.deepEqual(after({}, 2000), [4, false]);
+  assert.deepEqual(shrinks, ['Step', 'Step', 'Step']);
+});
+
+test('close to the limit, the cache is dropped and collected in one check', () => {
+  const shrinks: Shrink[] = [];
+  assert.deepEqual(watch(undefined, shrinks)({ cacheMiB: 270 }, 0), [2, false]);
+  assert.deepEqual(shrinks, ['Drop']);
+});
+
+test('garbage close to the limit does not shrink the cache', () => {
+  const shrinks: Shrink[] = [];
+  assert.deepEqual(watch(undefined, shrinks)({ cacheMiB: 200, garbageMiB: 100 }), [1, false]);
+  assert.deepEqual(shrinks, []);
 });
 
 test('a large eviction is reclaimed once, and one that follows soon waits', () => {

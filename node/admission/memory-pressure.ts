@@ -2,14 +2,21 @@
  * Compares the process's resident memory with its limit. The budget counts only what clients hold. It sees neither the
  * garbage that they leave behind nor fragmentation, and V8 does not know the limit when it schedules collections.
  *
+ * If a collection does not end the pressure, the range cache shrinks by a step, and the next check collects again. Close
+ * to the limit there is no time for steps, so the cache is dropped and collected at once.
+ *
  * Far from the limit, free pages still return to the system regularly, and garbage is collected after the range cache
  * has shrunk by much. A quiet member would otherwise keep its peak.
  */
 import type { Clock, Timer } from '../../platform/runtime/clock.ts';
 
+export type Shrink = 'Step' | 'Drop';
+
 export type ProcessMemory = {
   residentBytes(): number;
   cacheBytes(): number;
+  /** Evicts from the range cache at once. Returns false if it is already at its minimum. */
+  shrinkCache(how: Shrink): boolean;
   /** Returns free pages to the system. It blocks the event loop briefly. */
   trim(): void;
   /** Collects garbage, and then trims. It blocks the event loop. */
@@ -20,6 +27,9 @@ export type ProcessMemory = {
 type Limit = { readonly bytes: number; readonly socketBytes: number };
 
 const PRESSURE_SHARE = 0.8;
+const DROP_SHARE = 0.9;
+/** Steps continue down to this share. Without space for garbage, the pressure would return at once. */
+const RELIEF_SHARE = 0.75;
 /** Reclaiming again is worthwhile only after the process has grown by this share of its limit, or after some time. */
 const GROWTH_SHARE = 1 / 32;
 /** A cache that has shrunk by this much is worth a collection. */
@@ -50,22 +60,26 @@ export function watchMemoryPressure(
   let lowestBytes = 0;
   let highestCacheBytes = 0;
   let steadyDueMs = 0;
+  let isShrinking = false;
   let trimDueMs = limitReadMs + TRIM_INTERVAL_MS;
   const check = (): void => {
     let bytes = memory.residentBytes();
     const startMs = clock.nowMs();
     if (startMs - limitReadMs >= LIMIT_INTERVAL_MS) [limit, limitReadMs] = [readLimit(), startMs];
-    const pressureBytes = limit.bytes * PRESSURE_SHARE - limit.socketBytes;
+    const bytesAt = (share: number): number => limit.bytes * share - limit.socketBytes;
+    const pressureBytes = bytesAt(PRESSURE_SHARE);
     lowestBytes = Math.min(lowestBytes, bytes);
     const cacheBytes = memory.cacheBytes();
     highestCacheBytes = Math.max(highestCacheBytes, cacheBytes);
     const isUrgent = bytes > pressureBytes && bytes > lowestBytes + limit.bytes * GROWTH_SHARE;
     const isUseful = bytes > pressureBytes || highestCacheBytes - cacheBytes >= FREED_CACHE_BYTES;
-    if (isUrgent || (isUseful && startMs > steadyDueMs)) {
+    if (isUrgent || isShrinking || (isUseful && startMs > steadyDueMs)) {
       memory.reclaim();
+      if (memory.residentBytes() > bytesAt(DROP_SHARE) && memory.shrinkCache('Drop')) memory.reclaim();
       bytes = memory.residentBytes();
       lowestBytes = bytes;
-      highestCacheBytes = cacheBytes;
+      highestCacheBytes = memory.cacheBytes();
+      isShrinking = bytes > (isShrinking ? bytesAt(RELIEF_SHARE) : pressureBytes) && memory.shrinkCache('Step');
       steadyDueMs = startMs + (clock.nowMs() - startMs) / STEADY_TIME_SHARE;
     } else if (startMs >= trimDueMs) {
       memory.trim();

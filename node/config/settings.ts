@@ -175,6 +175,12 @@ const shape = {
       'if the container cannot see the limit of a parent cgroup. It determines the memory budget for ' +
       'clients and, unless it is set in a configuration file, the heap size.',
   }),
+  cacheBytes: maybe(sizeBytes('4MiB', '1TiB'), 'Limits', 'cache-size', {
+    placeholder: 'SIZE',
+    help:
+      'Memory for the range cache, at most half of the memory limit. Defaults to an eighth of the limit, up to 128MiB. ' +
+      'quorate status reports the size that holds the whole store.',
+  }),
   maxRequestBytes: always(sizeBytes('1KiB', '64MiB'), 'Limits', 'max-request-size', '1.5MiB', {
     placeholder: 'SIZE',
     help: 'Maximum size of a value or transaction. Larger requests fail with HTTP 413.',

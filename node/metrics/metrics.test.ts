@@ -45,6 +45,7 @@ const status: MemberStatus = {
     authRevision: 1,
     hasUsers: false,
     isReplaced: false,
+    cache: { capacityBytes: 0, holdsStore: false, neededBytes: null },
     replication: PRIMARY,
   },
   databaseBytes: 4096,

@@ -6,7 +6,7 @@ import type { ProcessMemory } from '../admission/memory-pressure.ts';
 let collect: (() => void) | null = null;
 let trim: (() => void) | null = null;
 
-export const processMemory: Omit<ProcessMemory, 'cacheBytes'> = {
+export const processMemory: Omit<ProcessMemory, 'cacheBytes' | 'shrinkCache'> = {
   residentBytes: () => process.memoryUsage.rss(),
   trim(): void {
     trim ??= mallocTrim();

@@ -5,8 +5,11 @@ import { dirname, join } from 'node:path';
 import test from 'node:test';
 import { ManualClock } from '../../test/harness/manual-clock.ts';
 import { createTestDirectory } from '../../test/harness/temporary-directory.ts';
+import type { Admission } from '../admission/admission.ts';
 import { testAdmission } from '../admission/testing/test-admission.ts';
 import { trackMemoryLimit } from './track-memory-limit.ts';
+
+const memberWith = (admission: Admission) => ({ admission, cacheBytes: () => 0, resizeCache: () => {} });
 
 test('the budgets follow a resized container, and each limit is logged once with its origin', (t) => {
   const root = createTestDirectory(t);
@@ -18,7 +21,7 @@ test('the budgets follow a resized container, and each limit is logged once with
   const logged: unknown[] = [];
   const log = (_level: string, event: string, fields: Record<string, unknown> = {}): void =>
     void logged.push([event, fields['limit_bytes'], fields['origin']]);
-  trackMemoryLimit({ memoryLimitBytes: null, clientTls: null }, admission, () => 0, log, root);
+  trackMemoryLimit({ memoryLimitBytes: null, cacheBytes: null, clientTls: null }, memberWith(admission), log, root);
   assert.deepEqual([admission.memory.limitBytes, admission.cacheLimitBytes], [128 << 20, 128 << 20]);
   writeFileSync(origin, `${512 << 20}\n`);
   clock.advance(5000);
@@ -28,6 +31,19 @@ test('the budgets follow a resized container, and each limit is logged once with
     ['memory_limit', 1 << 30, origin],
     ['memory_limit_changed', 512 << 20, origin],
   ]);
+});
+
+test('--cache-size may take half of the limit, and a larger one is reported', () => {
+  const eventsWith = (cacheBytes: number): string[] => {
+    const admission = testAdmission({}, new ManualClock());
+    const events: string[] = [];
+    const config = { memoryLimitBytes: 1 << 30, cacheBytes, clientTls: null };
+    trackMemoryLimit(config, memberWith(admission), (_level, event) => void events.push(event));
+    assert.equal(admission.cacheLimitBytes, 512 << 20);
+    return events;
+  };
+  assert.deepEqual(eventsWith(512 << 20), ['memory_limit']);
+  assert.deepEqual(eventsWith(513 << 20), ['memory_limit', 'cache_size_reduced']);
 });
 
 test('a member without free file descriptors keeps running, and keeps its limit', (t) => {
@@ -43,7 +59,7 @@ test('a member without free file descriptors keeps running, and keeps its limit'
     const clock = new ManualClock();
     const limits = [];
     const log = (level, event, fields) => limits.push(fields.limit_bytes);
-    trackMemoryLimit({ memoryLimitBytes: null, clientTls: null }, testAdmission({}, clock), () => 0, log, root);
+    trackMemoryLimit({ memoryLimitBytes: null, cacheBytes: null, clientTls: null }, { admission: testAdmission({}, clock), cacheBytes: () => 0 }, log, root);
     const files = [];
     try {
       for (;;) files.push(openSync('/dev/null'));

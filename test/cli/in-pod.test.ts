@@ -74,7 +74,7 @@ async function checkCommands(t: TestContext, { hasTls }: { readonly hasTls: bool
       { env },
     );
     assert.equal(code, 0, command);
-    assert.match(stderr, command === 'status' ? /^\nrevision 2\nversion \S+: db-0\n$/ : /^$/, command);
+    assert.match(stderr, command === 'status' ? /^\nrevision 2\nversion \S+: db-0\ncache .*: db-0\n$/ : /^$/, command);
     assert.match(stdout, command.startsWith('lease ') ? /^4711 /m : /db-0/, command);
     // Scripts treat each line after the header as a member.
     if (command === 'status') assert.match(stdout, /^.+\n.*db-0.*\n$/);

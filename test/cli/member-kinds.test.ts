@@ -34,7 +34,7 @@ type Example = readonly [args: string, output: RegExp, input?: string];
 /** The steps run in this order on one cluster. */
 const steps: Readonly<Record<string, Example | ((context: Context) => Promise<void>)>> = {
   put: ['a/1 green', /^revision 2\n$/],
-  status: ['', /\nm1 .* Leader .* yes\n\nrevision 2\nversion \S+: m1\n$/],
+  status: ['', /\nm1 .* Leader .* yes\n\nrevision 2\nversion \S+: m1\ncache holds the store: m1\n$/],
   health: ['', /^m1 lives/],
   version: ['', /member +\d/],
   'alarm list': ['', /no .*alarm/i],

@@ -18,6 +18,7 @@ export const memberMeanings: Readonly<Record<string, string>> = {
   etcd_flag_ignored: "One of etcd's flags, variables or keys has no effect.",
   etcd_import_probe_failed: 'A caller requested `/health`, which fails during the import.',
   etcd_member_moved: "This member's peer address differs from the one in etcd's membership.",
+  cache_size_reduced: '`--cache-size` exceeds half of the memory limit: lower it, or raise the limit.',
   etcd_unfenced: 'etcd can start again after an interrupted import.',
   fatal: 'The member exits because of a disk failure or an internal error.',
   force_new_cluster_ignored: '`--force-new-cluster` has already taken effect: remove the flag.',

@@ -28,6 +28,7 @@ const ownSettings = [
   'adminTokenFile',
   'terminationLog',
   'memoryLimitBytes',
+  'cacheBytes',
 ] as const satisfies readonly SettingName[];
 
 /** QUORATE_DATA_DIR is ignored, because the container image always sets it for `quorate node`. */

@@ -57,6 +57,9 @@ function runningToJson(status: RunningStatus): Partial<ApiStatus> {
     json.corrupt_members = [...store.corruptMembers];
     json.auth_enabled = store.isAuthEnabled;
     json.auth_revision = store.authRevision;
+    const { capacityBytes, holdsStore, neededBytes } = store.cache;
+    json.cache = { capacity_bytes: capacityBytes, holds_store: holdsStore };
+    if (neededBytes !== null) json.cache.needed_bytes = neededBytes;
     if (store.hasUsers) json.has_users = true;
     const source = sourceOf(store.replication);
     if (source !== null) json.following = source;

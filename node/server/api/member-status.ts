@@ -6,6 +6,7 @@ import type { MemberId, PeerProgress, Role } from '../../raft/types.ts';
 import { isVoter } from '../../store/cluster/index.ts';
 import type { Replication } from '../../store/commands/index.ts';
 import type { Usage } from '../../store/memory/index.ts';
+import type { CacheStats } from '../../store/store.ts';
 import type { MemberRecord, Membership, PrefixQuota } from '../../store/types.ts';
 
 /** The status that a member reports, in any state. */
@@ -91,6 +92,7 @@ export type StoreStatus = {
   readonly replication: Replication;
   /** Whether another cluster has replaced this one. */
   readonly isReplaced: boolean;
+  readonly cache: Pick<CacheStats, 'neededBytes'> & { readonly capacityBytes: number; readonly holdsStore: boolean };
 };
 
 export type PeerStatus = Pick<PeerProgress, 'id' | 'match' | 'next' | 'state'> & {

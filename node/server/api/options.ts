@@ -46,6 +46,8 @@ export type MemberOptions = {
     readonly resumeFreeBytes: number;
     /** The size at which this member raises the NOSPACE alarm (write-admission/backend-quota.ts), or null for no quota. */
     readonly backendQuotaBytes: number | null;
+    /** The largest capacity of the range cache, if `--cache-size` is set. */
+    readonly cacheBytes?: number | null;
   };
   /** Only tests override the store's thresholds. */
   readonly thresholds?: Partial<Thresholds>;

@@ -9,6 +9,7 @@ import type { Clock } from '../../../platform/runtime/clock.ts';
 import { Mutex } from '../../../platform/runtime/mutex.ts';
 import { RequestError } from '../../../platform/runtime/request-error.ts';
 import { withoutSecrets } from '../../../platform/runtime/url-secrets.ts';
+import type { Admission } from '../../admission/admission.ts';
 import type { Scheduler } from '../../admission/scheduler.ts';
 import { DataDamaged, GrantConflict, NewerFormat, SnapshotDamaged } from '../../data-directory/errors.ts';
 import { clusterIdOf } from '../../data-directory/grants.ts';
@@ -62,6 +63,7 @@ export type LifecycleDependencies = {
 export type LifecycleHooks = {
   readonly callHandlers: LeaderCallHandlers;
   readonly scheduler: Scheduler;
+  readonly yieldingToClients: Admission['yieldingToClients'];
   readonly cacheCapacityBytes: () => number;
   /** The state has changed, so waiting calls must check their conditions again. */
   changed(): void;
@@ -234,6 +236,7 @@ export class Lifecycle {
       observer,
       callHandlers: this.#hooks.callHandlers,
       scheduler: this.#hooks.scheduler,
+      yieldingToClients: this.#hooks.yieldingToClients,
       cacheCapacityBytes: this.#hooks.cacheCapacityBytes,
       acceptsHandover: () =>
         acceptsHandover([...listFaults(this.#phase), ...(options.isDraining?.() ? [DRAINING] : [])]),

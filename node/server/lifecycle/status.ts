@@ -25,6 +25,7 @@ export type StatusSources = {
   readonly uptimeSeconds: number;
   readonly databaseBytes: number;
   readonly logBytes: number;
+  readonly cacheCapacityBytes: number;
 };
 
 export function buildStatus({ options, identity, phase, ...sources }: StatusSources): MemberStatus {
@@ -44,12 +45,19 @@ export function buildStatus({ options, identity, phase, ...sources }: StatusSour
   if (phase.state === 'Parked') {
     return { ...own, ...phase, initialCluster: phase.reason === 'NoData' ? (options.initialCluster ?? null) : null };
   }
-  const { databaseBytes, logBytes } = sources;
+  const { databaseBytes, logBytes, cacheCapacityBytes } = sources;
   const limitBytes = options.limits.backendQuotaBytes;
   const { store } = phase.replica.state;
   const usage = { usedBytes: store?.retainedBytes ?? 0, isCounting: store?.isCountingSize ?? false };
   const quota = limitBytes === null ? null : { limitBytes, ...usage };
-  return { ...own, ...runningStatus(phase.replica, options), state: phase.state, databaseBytes, logBytes, quota };
+  return {
+    ...own,
+    ...runningStatus(phase.replica, options, cacheCapacityBytes),
+    state: phase.state,
+    databaseBytes,
+    logBytes,
+    quota,
+  };
 }
 
 /** The membership, with the client URLs that the members have advertised. */
@@ -67,7 +75,7 @@ export function showWithUrls(
   );
 }
 
-function runningStatus(replica: Replica, options: MemberOptions) {
+function runningStatus(replica: Replica, options: MemberOptions, cacheCapacityBytes: number) {
   const { membership, store } = replica.state;
   const raft = replica.raft.status();
   const connected = new Set(replica.peers.states().flatMap(({ id, isConnected }) => (isConnected ? [id] : [])));
@@ -85,15 +93,16 @@ function runningStatus(replica: Replica, options: MemberOptions) {
     lastTerm: raft.lastTerm,
     isSpaceLow: replica.space.isLow,
     isDirectoryDeleted: replica.space.isDirectoryDeleted,
-    store: store === null ? null : storeStatus(store),
+    store: store === null ? null : storeStatus(store, cacheCapacityBytes),
     membership: membership === null ? null : showWithUrls(membership, replica, options),
     isQuorumCritical: membership !== null && isQuorumCritical(membership, replica.id, isAlive),
     peers: raft.role === 'Leader' ? peersOf(replica, raft) : null,
   };
 }
 
-function storeStatus(store: Store): StoreStatus {
+function storeStatus(store: Store, capacityBytes: number): StoreStatus {
   const { format, revision, compactedRevision, corrupt, auth, replication } = store;
+  const { keyCount, neededBytes } = store.cacheStats();
   return {
     format,
     revision,
@@ -104,6 +113,7 @@ function storeStatus(store: Store): StoreStatus {
     hasUsers: auth.users.length > 0,
     replication,
     isReplaced: successorOf(store) !== null,
+    cache: { capacityBytes, holdsStore: keyCount === store.keyCount, neededBytes },
   };
 }
 

@@ -5,6 +5,7 @@
  */
 
 import type { Clock } from '../../../platform/runtime/clock.ts';
+import type { Admission } from '../../admission/admission.ts';
 import type { Scheduler } from '../../admission/scheduler.ts';
 import type { ClusterId, DataDirectory } from '../../data-directory/types.ts';
 import { Raft } from '../../raft/raft.ts';
@@ -48,6 +49,7 @@ export type ComponentDependencies = {
   readonly network: Network;
   readonly clock: Clock;
   readonly scheduler: Scheduler;
+  readonly yieldingToClients: Admission['yieldingToClients'];
   /** The current capacity of the store's range cache, which follows the memory limit and memory pressure. */
   readonly cacheCapacityBytes: () => number;
   /** Returns uniform random numbers in [0, 1). */
@@ -137,6 +139,7 @@ function diskParts(
       clock,
       observer,
       storeOptions: storeOptions(options),
+      yieldingToClients: given.yieldingToClients,
       recordConfiguration: (configuration) => log.recordConfiguration(configuration),
       events: loop,
     },

@@ -60,8 +60,8 @@ export function storeOptions(options: MemberOptions): StoreOptions {
 }
 
 /** @param limitBytes the most that the process can spare */
-export function cacheCapacityBytes({ thresholds }: MemberOptions, limitBytes: number): number {
-  return Math.min(thresholds?.rangeCacheBytes ?? THRESHOLDS.rangeCacheBytes, limitBytes);
+export function cacheCapacityBytes({ thresholds, limits }: MemberOptions, limitBytes: number): number {
+  return Math.min(limits.cacheBytes ?? thresholds?.rangeCacheBytes ?? THRESHOLDS.rangeCacheBytes, limitBytes);
 }
 
 /** The part of the memory budget that the store's small caches take. The range cache is outside that budget. */

@@ -23,6 +23,7 @@ async function reclaimsAfter(commands: readonly Command[], elapsedMs = 3_600_000
   const housekeeping = new Housekeeping({
     clock,
     observer: silentObserver,
+    yieldingToClients: (step) => step(),
     store: () => subject.store,
     engine: () => subject.engine,
     freeBytes: async () => 1e9,
@@ -57,6 +58,7 @@ test('deleted keys are reclaimed without a history compaction, and both kinds of
   const housekeeping = new Housekeeping({
     clock: new ManualClock(),
     observer: { ...silentObserver, log: (_level, event, fields) => logged.push({ event, ...fields }) },
+    yieldingToClients: (step) => step(),
     store: () => subject.store,
     engine: () => subject.engine,
     freeBytes: async () => 1e9,

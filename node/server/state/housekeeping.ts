@@ -3,12 +3,14 @@
  * counts and filters, loading the range cache, and reclaiming disk space. Everything except reclaiming runs in small
  * steps on the event loop.
  */
+import type { Admission } from '../../admission/admission.ts';
 import type { Store } from '../../store/store.ts';
 import { SpaceReclaimer, type SpaceReclaimerDependencies } from '../disk/space-reclaimer.ts';
 
 export type HousekeepingDependencies = SpaceReclaimerDependencies & {
   /** The current store, or null if there is none. */
   readonly store: () => Store | null;
+  readonly yieldingToClients: Admission['yieldingToClients'];
 };
 
 /** One kind of background work. Its runs do not overlap. */
@@ -25,7 +27,7 @@ export class Housekeeping {
     underWay: null,
   };
   readonly #loading: Work = {
-    step: (store) => store.background.loadCacheStep(store.thresholds.rowsPerStep),
+    step: (store) => this.#deps.yieldingToClients(() => store.background.loadCacheStep(store.thresholds.rowsPerStep)),
     underWay: null,
   };
   readonly #settling: Work = { step: (store) => store.background.settleStep(KEYS_PER_SETTLE_STEP), underWay: null };

@@ -7,6 +7,7 @@ import { rules } from '../rules.ts';
 export const FREE_SETTINGS: readonly string[] = [
   'auth-token',
   'browser-hosts',
+  'cache-size',
   'max-append-size',
   'max-appends-in-flight',
   'max-uncommitted-size',

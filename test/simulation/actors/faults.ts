@@ -284,7 +284,9 @@ export class Faults {
     const { keyCount, cache } = member.counts();
     if (cache.keyCount > 0)
       this.#cluster.world.count(`resize of a ${cache.keyCount < keyCount ? 'partial' : 'complete'} cache`);
-    member.admission.cacheLimitBytes = drawCacheBytes(random);
+    // Memory pressure takes a step from the current size, and does not wait for a tick.
+    member.admission.cacheLimitBytes = random.pick([drawCacheBytes(random), Math.floor(0.75 * cache.bytes)]);
+    member.resizeCache();
   }
 
   #fillDisk(machine: Machine, random: Random): void {
