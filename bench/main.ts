@@ -29,6 +29,7 @@ import { measureOperator } from './operator/measure.ts';
 import { MAX_PROMOTED_BYTES, measurePromotions } from './promotions.ts';
 import { measureRewind } from './rewind.ts';
 import { selectionOption } from './selection-option.ts';
+import { type GrowthOptions, measureGrowth } from './stores/growth.ts';
 import { measureStores, parseBaselines, type StoresOptions } from './stores/measure.ts';
 import { PROTOCOLS, STORES, WORKLOADS } from './stores/workloads.ts';
 import { measureSwitchovers } from './switchover.ts';
@@ -95,6 +96,16 @@ program
   .action((options: StoresOptions) => {
     requirePrograms('go', ...(options.against.includes(etcd) ? ['etcd'] : []));
     return measureStores(options);
+  });
+
+program
+  .command('growth')
+  .description("grow a store beyond the largest cache, and report a member's memory and longest stall; requires Go")
+  .option('--limit-mib <n>', 'the memory limit, of which the cache takes half', parsePositive, 2048)
+  .option('--cgroup <directory>', 'an empty memory cgroup that has this limit, and that the member joins')
+  .action((options: GrowthOptions) => {
+    requirePrograms('go');
+    return measureGrowth(options);
   });
 
 program

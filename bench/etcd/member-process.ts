@@ -33,6 +33,8 @@ export type StartOptions = {
   readonly heapMiB?: number;
   /** Additional flags for Node.js, if the system runs on it. */
   readonly nodeFlags?: readonly string[];
+  /** Quorate's `--cache-size`. A version without that setting ignores it. */
+  readonly cacheMiB?: number | undefined;
   /** Whether Quorate runs as `quorate etcd`, with the same flags and backend quota as etcd. */
   readonly usesEtcdFlags?: boolean;
   /** The round-trip time between members. If absent, no delay is added to loopback. */

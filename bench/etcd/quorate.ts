@@ -38,11 +38,19 @@ export function checkedOutQuorate(directory: string): System {
 async function startQuorate(program: string, options: StartOptions): Promise<RunningCluster> {
   const heapFlags = options.heapMiB === undefined ? [] : [`--max-old-space-size=${options.heapMiB}`];
   const nodeFlags = [...heapFlags, ...(options.nodeFlags ?? [])];
+  const variables = options.cacheMiB === undefined ? [] : [`QUORATE_CACHE_SIZE=${options.cacheMiB}MiB`];
   const launch: Launch = (member, initialMembers) => {
     if (options.usesEtcdFlags)
-      return [process.execPath, ...nodeFlags, program, ...etcdCommand(member, initialMembers, ETCD_FLAGS)];
+      return [
+        'env',
+        ...variables,
+        process.execPath,
+        ...nodeFlags,
+        program,
+        ...etcdCommand(member, initialMembers, ETCD_FLAGS),
+      ];
     const command = quorateCommand(member, { program, initialMembers, nodeFlags, flags: ['--log-level=error'] });
-    return member.tls === null ? command : ['env', ADMIT_ANONYMOUS, ...command];
+    return ['env', ...variables, ...(member.tls === null ? [] : [ADMIT_ANONYMOUS]), ...command];
   };
   const cluster = await startMembers({ launch }, options);
   const stop = async (): Promise<void> => {

@@ -18,7 +18,7 @@ import { markdownTable } from '../markdown-table.ts';
 import { warmPageCache } from '../page-cache.ts';
 import { describeMachine } from '../report.ts';
 import { isWarm, type Round } from './warm-up.ts';
-import { describeStore, type Protocol, type Store, type Workload } from './workloads.ts';
+import { describeStore, type Protocol, type Store, valueBytesOf, type Workload } from './workloads.ts';
 
 export type StoresOptions = {
   readonly stores: readonly Store[];
@@ -60,7 +60,11 @@ export function parseBaselines(names: string): System[] {
 /** Returns the store's table. */
 async function measureStore(session: Session, store: Store): Promise<string> {
   await using clusters = new AsyncDisposableStack();
-  const options = { size: session.members, ...(session.tls ? { tls: await makeCertificates() } : {}) };
+  const options = {
+    size: session.members,
+    cacheMiB: store.cacheMiB,
+    ...(session.tls ? { tls: await makeCertificates() } : {}),
+  };
   const contenders: Contender[] = [];
   for (const system of [quorate, ...session.against]) {
     console.error(`${store.name}: filling ${system.name}`);
@@ -84,11 +88,6 @@ async function measureStore(session: Session, store: Store): Promise<string> {
     `Resident MiB (Quorate / ${name})`,
   ]);
   return markdownTable(['Workload', 'API', ...titles], rows, [0, 1]);
-}
-
-/** Spreads the sizes evenly, also among neighboring keys. */
-function valueBytesOf({ minValueBytes, maxValueBytes }: Store, n: number): number {
-  return minValueBytes + ((n * 7919) % (maxValueBytes - minValueBytes + 1));
 }
 
 /** Returns the rounds of each contender. */

@@ -5,6 +5,8 @@ export type Store = {
   readonly keys: number;
   readonly minValueBytes: number;
   readonly maxValueBytes: number;
+  /** Quorate's `--cache-size`, if it is not the default. */
+  readonly cacheMiB?: number;
 };
 
 export type Workload = {
@@ -23,18 +25,17 @@ export type Protocol = { readonly name: 'gRPC' | 'HTTP' };
 
 export const PROTOCOLS: readonly Protocol[] = [{ name: 'gRPC' }, { name: 'HTTP' }];
 
-const ORDINARY = { minValueBytes: 1000, maxValueBytes: 4000 };
+export const ORDINARY = { minValueBytes: 1000, maxValueBytes: 4000 };
 const SMALL = { minValueBytes: 100, maxValueBytes: 400 };
 
-export const STORES: readonly Store[] = Object.entries({
-  '3MB': 1100,
-  '30MB': 11_000,
-  '100MB': 40_000,
-  '1GB': 400_000,
-}).flatMap(([name, keys]) => [
-  { name, keys, ...ORDINARY },
-  { name: `${name}-small`, keys: 10 * keys, ...SMALL },
-]);
+export const STORES: readonly Store[] = [
+  ...Object.entries({ '3MB': 1100, '30MB': 11_000, '100MB': 40_000, '1GB': 400_000 }).flatMap(([name, keys]) => [
+    { name, keys, ...ORDINARY },
+    { name: `${name}-small`, keys: 10 * keys, ...SMALL },
+  ]),
+  { name: '1GB-cached', keys: 400_000, ...ORDINARY, cacheMiB: 1280 },
+  { name: '1GB-small-cached', keys: 4_000_000, ...SMALL, cacheMiB: 1792 },
+];
 
 const SINGLE = { clients: 32, listedKeys: 0, warmUpOperations: 20_000 };
 const OF_100 = { clients: 8, listedKeys: 100, warmUpOperations: 2000 };
@@ -61,7 +62,15 @@ export const WORKLOADS: readonly Workload[] = [
   },
 ];
 
-export function describeStore({ name, keys, minValueBytes, maxValueBytes }: Store): string {
+export function describeStore({ name, keys, minValueBytes, maxValueBytes, cacheMiB }: Store): string {
   const [count, min, max] = [keys, minValueBytes, maxValueBytes].map((number) => number.toLocaleString('en'));
-  return `${name}: ${count} values of ${min} to ${max} bytes`;
+  return `${name}: ${count} values of ${min} to ${max} bytes${cacheMiB === undefined ? '' : `, in a cache of ${cacheMiB} MiB`}`;
+}
+
+/** Spreads the sizes evenly, also among neighboring keys. */
+export function valueBytesOf(
+  { minValueBytes, maxValueBytes }: Pick<Store, 'minValueBytes' | 'maxValueBytes'>,
+  n: number,
+): number {
+  return minValueBytes + ((n * 7919) % (maxValueBytes - minValueBytes + 1));
 }
