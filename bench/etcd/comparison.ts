@@ -48,8 +48,10 @@ export function table(ours: Rounds, theirs: Rounds): string {
     rows.push([load, ...cells]);
   }
   const blocks = rows.length === 0 ? [] : [markdownTable(['workload', ...columns.map(({ title }) => title)], rows)];
-  for (const [title, mine] of ours.figures)
-    blocks.push(`${title}: ${cell(mine, theirs.figures.get(title)!, 0, false)}`);
+  for (const [title, mine] of ours.figures) {
+    const other = theirs.figures.get(title);
+    blocks.push(`${title}: ${other === undefined ? median(mine).toFixed(1) : cell(mine, other, 0, false)}`);
+  }
   return blocks.join('\n\n');
 }
 

@@ -20,7 +20,7 @@ import { LARGE_LISTS, measureLargeLists, READ_GAP } from './large-lists.ts';
 import { buildLoadGenerator } from './load-generator.ts';
 import { type Load, loadsOf, manyKeys, QUICK_SHARE, RANGED_KEY, VALUE_BYTES, warmUp } from './loads.ts';
 import { leaderOf, type RunningCluster, type StartOptions, type System, withClient } from './member-process.ts';
-import { measureNodeClient, NODE_CLIENTS, TRANSPORTS } from './node-clients.ts';
+import { LOCK_REQUESTS, measureNodeClient, NODE_CLIENTS, TRANSPORTS } from './node-clients.ts';
 import { alternateWithPauses, PAUSE_MS, type Prepare } from './pause.ts';
 import { quorate, releasedQuorate } from './quorate.ts';
 import { type Cost, runLoad } from './run-load.ts';
@@ -48,7 +48,8 @@ type Session = {
 };
 
 export async function compareWithEtcd(options: Options): Promise<void> {
-  const missing = ['etcd', 'benchmark'].filter((program) => !isInstalled(program));
+  const programs = options.only === NODE_CLIENTS ? ['etcd'] : ['etcd', 'benchmark'];
+  const missing = programs.filter((program) => !isInstalled(program));
   if (missing.length > 0) {
     console.error(
       `bench:etcd: ${missing.join(' and ')} not on PATH: install etcd, and build tools/benchmark from its source`,
@@ -184,7 +185,8 @@ async function runNodeClients(session: Session, system: System, title: string): 
   for (const client of system === etcd ? (['etcd3'] as const) : TRANSPORTS) {
     const cluster = await system.start();
     try {
-      const costs = await measureNodeClient(cluster, client, session.isQuick ? QUICK_SHARE : 1);
+      const { costs, lockRequests } = await measureNodeClient(cluster, client, session.isQuick ? QUICK_SHARE : 1);
+      if (lockRequests !== null) recordFigure(session, system, `${LOCK_REQUESTS}, ${client}`, lockRequests);
       for (const transport of client === 'etcd3' ? TRANSPORTS : [client])
         for (const [name, cost] of costs)
           record(session, system, title, `${NODE_CLIENTS}: ${name}, ${transport}`, cost);
