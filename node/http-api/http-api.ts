@@ -1,4 +1,4 @@
-/** The HTTP API of a member: Express with the routes of routes.ts, plus a fast path for single keys. */
+/** The HTTP API of a member: Express with the routes of routes.ts, plus a fast path for keys and literal paths. */
 
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import express, { type ErrorRequestHandler, type Request, type Response } from 'express';
@@ -74,8 +74,11 @@ export function createHttpApi(options: HttpApiOptions, authorize?: Authorize): H
       // Like etcd, accept OPTIONS on every path. Load balancers use it as a health check, and HAProxy does so by
       // default.
       if (request.method === 'OPTIONS') return new Exchange(api, request, response, unknownRoute).send(200, [], '');
-      // Single-key requests bypass Express, which would raise their CPU time from 40 us to 58 us.
-      if (request.url!.startsWith(keyPathPrefix)) void serveKeyInPath(new Exchange(api, request, response, keyRoute));
+      // Express raises the CPU time of a small request from 40 us to 58 us, so it gets only the paths that need parsing.
+      const url = request.url!;
+      if (url.startsWith(keyPathPrefix)) return void serveKeyInPath(new Exchange(api, request, response, keyRoute));
+      const route = routesByLiteralPath.get(url.split('?', 1)[0]!);
+      if (route !== undefined) void serve(new Exchange(api, request, response, route.path), route, {}, authorize);
       else
         app(request as Request, response as Response, () =>
           refuseTarget(new Exchange(api, request, response, unknownRoute)),
@@ -84,6 +87,10 @@ export function createHttpApi(options: HttpApiOptions, authorize?: Authorize): H
     endStreams: () => api.streams.close(),
   };
 }
+
+const routesByLiteralPath: ReadonlyMap<string, Route> = new Map(
+  routes.filter(({ path }) => !path.includes(':')).map((route) => [route.path, route]),
+);
 
 /** All unknown paths share one metrics label, to bound cardinality. */
 const unknownRoute = 'unknown';
