@@ -56,7 +56,8 @@ async function connect(name: NodeClient, url: string): Promise<Store> {
     return {
       put: (key, value) => client.put(key).value(value).exec(),
       delete: (key) => client.delete().key(key).exec(),
-      create: (key, value) => client.if(key, 'Version', '==', 0).then(client.put(key).value(value)).else(client.get(key)).commit(),
+      create: (key, value) =>
+        client.if(key, 'Version', '==', 0).then(client.put(key).value(value)).else(client.get(key)).commit(),
       get: (key) => client.get(key).string(),
       refresh: await refreshOnEtcd(client),
       increment: () => incrementOnEtcd(client),
@@ -68,7 +69,8 @@ async function connect(name: NodeClient, url: string): Promise<Store> {
   return {
     put: (key, value) => client.put(key, value),
     delete: (key) => client.delete(key),
-    create: (key, value) => client.txn({ if: [compare.absent(key)], then: [operation.put(key, value)], else: [operation.get(key)] }),
+    create: (key, value) =>
+      client.txn({ if: [compare.absent(key)], then: [operation.put(key, value)], else: [operation.get(key)] }),
     get: async (key) => (await client.get(key))?.value,
     refresh: (key) => client.put(key, VALUE, { ttlSeconds: TTL_SECONDS }),
     increment: () => client.increment(COUNTER),
