@@ -13,6 +13,7 @@ import { decodeCurrent, type StoredEvent, type Version } from './layout/row-valu
 import { withoutRanges } from './sources/masked-source.ts';
 import { type DeleteFinder, RevisionSource } from './sources/revision-source.ts';
 import { type ChangedKey, CurrentSource, type RowSource } from './sources/row-source.ts';
+import { type KeyAt, readPastVersions } from './sources/trails.ts';
 
 /** What memory knows about the rows of one state. */
 export type RowsState = {
@@ -64,6 +65,15 @@ export class StoreView {
   async newest(keys: readonly Buffer[]): Promise<(Version | null)[]> {
     const rows = await this.reader.getMany(keys.map(currentKey));
     return keys.map((key, n) => this.versionIn(key, rows[n]!));
+  }
+
+  /** Like `newest`, for at most `HISTORY_READS` keys at revisions that are not compacted. */
+  async pastVersions(reads: readonly KeyAt[]): Promise<(Version | null)[]> {
+    const versions = await readPastVersions(this.reader, reads);
+    const { tombstones } = this;
+    const isDeleted = ({ key, revision }: KeyAt): boolean =>
+      tombstones.keys.includes(key) && tombstones.through(revision).keys.includes(key);
+    return versions.map((version, n) => (isDeleted(reads[n]!) ? null : version));
   }
 
   /** Decodes a key's row of the table of current versions. */

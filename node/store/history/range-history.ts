@@ -2,7 +2,7 @@
 import type { EngineReader } from '../engine/engine.ts';
 import type { Applied } from '../engine/layout/meta.ts';
 import { historyKey, positionOfHistory } from '../engine/layout/row-keys.ts';
-import { decodeAuthorship, decodeEvent } from '../engine/layout/row-values.ts';
+import { decodeAuthorship, decodeEvent, type Position } from '../engine/layout/row-values.ts';
 import { includes } from '../keys/key-range.ts';
 import type { Keys } from '../keys/types.ts';
 import { changeOf, type HistoryPage, type KeyChange, type KeyHistory } from './key-history.ts';
@@ -19,14 +19,16 @@ const SCANNED_ROWS = 1000;
 export async function readRangeHistory(
   reader: EngineReader,
   keys: Keys,
-  { from, limit, maxBytes, minRevision, maxRevision }: RangeHistoryPage,
+  page: RangeHistoryPage,
   applied: Pick<Applied, 'revision' | 'compactedRevision' | 'timeMs'>,
 ): Promise<KeyHistory> {
   const { revision, compactedRevision } = applied;
+  const { limit, maxBytes, minRevision } = page;
+  const end = endOf(page, revision);
   const range = {
     // Each member erases compacted history at its own pace.
     from: historyKey(Math.max(minRevision, compactedRevision + 1), 0),
-    to: from === null ? historyKey(Math.min(maxRevision, revision) + 1, 0) : historyKey(from.revision, from.sub),
+    to: historyKey(end.revision, end.sub),
   };
   const changes: KeyChange[] = [];
   if (Buffer.compare(range.from, range.to) >= 0) return { revision, changes, next: null };
@@ -39,4 +41,14 @@ export async function readRangeHistory(
     if (changes.length === limit) break;
   }
   return { revision, changes, next };
+}
+
+/** An empty page, whose successor has the changes of the requested one. */
+export function postponedPage(page: RangeHistoryPage, { revision }: Pick<Applied, 'revision'>): KeyHistory {
+  return { revision, changes: [], next: endOf(page, revision) };
+}
+
+/** The position after the page's newest change. */
+function endOf({ from, maxRevision }: RangeHistoryPage, revision: number): Position {
+  return from ?? { revision: Math.min(maxRevision, revision) + 1, sub: 0 };
 }

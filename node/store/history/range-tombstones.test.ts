@@ -59,3 +59,21 @@ test('compaction waits for the events of a range tombstone, so that it erases th
   while (await store.background.compactStep(100));
   assert.equal(engine.rows.filter(({ key }) => `${key}`.startsWith('h')).length, 1);
 });
+
+test('the history of a range has empty pages until a large delete has all its events', async () => {
+  const subject = await StoreUnderTest.create({ ...STORE_OPTIONS, maxHeldEvents: 1, rowsPerStep: 2 });
+  const keys = Array.from({ length: 20 }, (_, n) => `k${n + 10}`);
+  await subject.applyAll(keys.map((key) => put(key, 'v')));
+  await subject.apply(del('a', 'z'));
+  const { reads, revision } = subject.store;
+  const page = { limit: 100, maxBytes: 1 << 20, minRevision: revision, maxRevision: Number.POSITIVE_INFINITY };
+  const pages = [await reads.rangeHistory(del('a', 'z'), { ...page, from: null })];
+  assert.deepEqual([pages[0]!.changes, subject.store.isSettled], [[], false]);
+  await subject.apply(put('a', 'after the first page'));
+  for (let from = pages[0]!.next; from !== null; from = pages.at(-1)!.next)
+    pages.push(await reads.rangeHistory(del('a', 'z'), { ...page, from }));
+  assert.deepEqual(
+    pages.flatMap(({ changes }) => changes.map(({ item }) => `${item.key}`)),
+    keys.toReversed(),
+  );
+});

@@ -53,6 +53,7 @@ import { partOf, readSplit } from './tombstone-split.ts';
 
 const PAGE_ROWS = 1000;
 const STEP_BYTES = 1 << 20;
+const STEPS_PER_REQUEST = 4;
 /** The most keys around which one write splits tombstones. The blocks of all of them are read at once. */
 export const MAX_SPLIT_KEYS = 128;
 /** Long keys are split in smaller groups, because a block has hundreds of keys that are likely to be as long. */
@@ -73,7 +74,7 @@ export class RangeTombstones {
   readonly #blocks: KeyBlocks;
   /** Serializes steps and splits, because each reads a tombstone and then replaces it. */
   readonly #conversionMutex = new Mutex();
-  /** Serializes `convertAll`. Otherwise each of its callers would queue a step, and a split would wait for them all. */
+  /** Serializes `convertAll` and `convertSome`. Otherwise each caller would queue a step, and a split would wait for them all. */
   readonly #convertAllMutex = new Mutex();
   #pending: PendingTombstones;
   #historyAdvanced = Promise.withResolvers<void>();
@@ -139,6 +140,14 @@ export class RangeTombstones {
   convertAll(): Promise<void> {
     return this.#convertAllMutex.run(async () => {
       while (await this.step(PAGE_ROWS));
+    });
+  }
+
+  /** Converts as many rows as a client's request can wait for. */
+  async convertSome(keysPerStep: number): Promise<void> {
+    if (this.#pending.isEmpty) return;
+    await this.#convertAllMutex.run(async () => {
+      for (let steps = 1; (await this.step(keysPerStep)) && steps < STEPS_PER_REQUEST; steps += 1);
     });
   }
 

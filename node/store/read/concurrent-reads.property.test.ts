@@ -205,6 +205,14 @@ test('historical reads, watches, hashes and compaction see exactly the applied s
           const { items, count, more } = await store.reads.range({ ...range, revision });
           assert.deepEqual({ items, count, more }, expected);
         });
+        const points = ALL_KEYS.map((key) => ({ ...rangeOf({ key: Buffer.from(key), rangeEnd: null }), revision }));
+        await refusedOnly(revision, async () => {
+          const results = await Promise.all(points.map((point) => store.reads.range(point)));
+          assert.deepEqual(
+            results.map(({ items }) => items),
+            points.map((point) => model.rangeOfAnyAge(point).items),
+          );
+        });
       };
       const watched = async (options: WatchOptions): Promise<void> => {
         const through = store.revision;

@@ -1,14 +1,14 @@
-/**
- * Batches single-key reads at the newest revision. All reads that arrive while the engine is busy share one round trip.
- */
+/** Batches single-key reads. All reads that arrive while the engine is busy share their round trips. */
 
 import type { Range, RangeResult } from '../commands/types.ts';
 import type { Version } from '../engine/layout/row-values.ts';
 import { loadValues } from '../engine/sources/row-source.ts';
+import { HISTORY_READS } from '../engine/sources/trails.ts';
 import type { ReadView, StoreView } from '../engine/store-view.ts';
 import type { ReadContext } from './encoded-pages.ts';
 import { tryHoldResult } from './paced-read.ts';
 import { pointResult, type ReadCaches } from './range-read.ts';
+import { unreadable } from './readable.ts';
 
 type Waiting = {
   readonly range: Range;
@@ -23,22 +23,29 @@ export type PointReadHooks = {
   readonly found: ReadCaches['found'];
 };
 
+/** Reads of the past take several round trips, so they have a queue of their own. */
+type Time = 'Newest' | 'Past';
+
 /** Two round trips run concurrently, so that a read that waits for the disk does not block all other reads. */
 const MAX_TRIPS = 2;
-const MAX_KEYS_PER_TRIP = 256;
+const MAX_KEYS_PER_TRIP = { Newest: 256, Past: HISTORY_READS / MAX_TRIPS };
+/** A read of a changed key passes its current row, and usually two events. */
+const ROWS_PER_READ = { Newest: 1, Past: 3 };
 /** A read waits here even after its request has ended. Further reads queue as paced reads, which can be canceled. */
-const MAX_WAITING = 8 * MAX_KEYS_PER_TRIP;
+const MAX_WAITING = 2048;
 /** Larger values would delay the other reads of their round trip. */
 const MAX_BATCHED_VALUE_BYTES = 128 << 10;
 
 export class PointReads {
+  readonly #time: Time;
   readonly #readView: ReadView;
   readonly #hooks: PointReadHooks;
   #waiting: Waiting[] = [];
   #trips = 0;
   #isScheduled = false;
 
-  constructor(readView: ReadView, hooks: PointReadHooks) {
+  constructor(time: Time, readView: ReadView, hooks: PointReadHooks) {
+    this.#time = time;
     this.#readView = readView;
     this.#hooks = hooks;
   }
@@ -60,9 +67,7 @@ export class PointReads {
 
   #start(): void {
     while (this.#waiting.length > 0 && this.#trips < MAX_TRIPS) {
-      const batch =
-        this.#waiting.length <= MAX_KEYS_PER_TRIP ? this.#waiting : this.#waiting.slice(0, MAX_KEYS_PER_TRIP);
-      this.#waiting = this.#waiting.length <= MAX_KEYS_PER_TRIP ? [] : this.#waiting.slice(MAX_KEYS_PER_TRIP);
+      const batch = this.#waiting.splice(0, MAX_KEYS_PER_TRIP[this.#time]);
       this.#trips += 1;
       this.#readView((view) => this.#trip(view, batch))
         .catch((error) => {
@@ -75,19 +80,29 @@ export class PointReads {
     }
   }
 
-  async #trip(view: StoreView, batch: readonly Waiting[]): Promise<void> {
-    const versions = await view.newest(batch.map(({ range }) => range.key));
+  async #trip(view: StoreView, offered: readonly Waiting[]): Promise<void> {
+    const isPast = this.#time === 'Past';
+    const batch = isPast ? rejectUnreadable(view, offered) : offered;
+    const versions = await (isPast
+      ? view.pastVersions(batch.map(({ range }) => range))
+      : view.newest(batch.map(({ range }) => range.key)));
     const { applied } = view.meta;
     const elsewhere: { readonly waiting: Waiting; readonly version: Version }[] = [];
     for (let n = 0; n < batch.length; n += 1) {
       const waiting = batch[n]!;
       const { range, context } = waiting;
       const version = versions[n] ?? null;
-      context.request?.countUnpacedRows(1);
-      this.#hooks.found(range.key, version, applied.index);
-      if (version?.value !== null || range.keysOnly || range.countOnly) {
+      context.request?.countUnpacedRows(ROWS_PER_READ[this.#time]);
+      if (!isPast) this.#hooks.found(range.key, version, applied.index);
+      const needsValue = version !== null && !range.keysOnly && !range.countOnly;
+      const isLoaded = version?.value !== null;
+      if (!needsValue || (isLoaded && tryHoldResult(context.request, version.valueBytes))) {
         waiting.resolve(pointResult(range, version, applied.revision));
-      } else if (version.valueBytes <= MAX_BATCHED_VALUE_BYTES && tryHoldResult(context.request, version.valueBytes)) {
+      } else if (
+        !isLoaded &&
+        version.valueBytes <= MAX_BATCHED_VALUE_BYTES &&
+        tryHoldResult(context.request, version.valueBytes)
+      ) {
         elsewhere.push({ waiting, version });
       } else {
         waiting.resolve(this.#hooks.readAlone(range, context));
@@ -100,8 +115,17 @@ export class PointReads {
     );
     elsewhere.forEach(({ waiting: { range, resolve }, version }, n) => {
       const whole = { ...version, value: values[n]! };
-      this.#hooks.found(range.key, whole, applied.index);
+      if (!isPast) this.#hooks.found(range.key, whole, applied.index);
       resolve(pointResult(range, whole, applied.revision));
     });
   }
+}
+
+/** @returns the other reads */
+function rejectUnreadable({ meta }: StoreView, batch: readonly Waiting[]): Waiting[] {
+  return batch.filter(({ range, reject }) => {
+    const refusal = unreadable(range.revision, meta.applied);
+    if (refusal !== null) reject(refusal);
+    return refusal === null;
+  });
 }

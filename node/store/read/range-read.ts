@@ -72,7 +72,7 @@ export async function readRange(range: Range, state: ListState, caches: ReadCach
   return { kind: 'Range', revision, ...items.fields, count, more };
 }
 
-/** The result of a single-key read at the newest revision. The value must already be loaded. */
+/** The result of a single-key read. The value must already be loaded. */
 export function pointResult(range: Range, version: Version | null, revision: number): RangeResult {
   const count = version === null ? 0 : 1;
   const isWanted = version !== null && !range.countOnly && isWithinBounds(range, version);

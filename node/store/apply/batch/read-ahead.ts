@@ -8,6 +8,7 @@ import type { Range } from '../../commands/types.ts';
 import { isUnread, type Listing, rowBytesFor, type Scan, scanConcurrently } from '../../engine/concurrent-scans.ts';
 import type { Version } from '../../engine/layout/row-values.ts';
 import { type RowSource, valuesInHistory } from '../../engine/sources/row-source.ts';
+import { HISTORY_READS } from '../../engine/sources/trails.ts';
 import type { StoreView } from '../../engine/store-view.ts';
 import type { Thresholds } from '../../engine/thresholds.ts';
 import { rangeAfter } from '../../keys/key-range.ts';
@@ -41,6 +42,7 @@ const KEY_BYTES_PER_ITEM = 1024;
 export const MAX_VALUE_BYTES: number = 4 << 20;
 const MAX_SELECTED_VERSIONS = 50_000;
 const VALUES_PER_TRIP = 2048;
+const PAST_KEYS_PER_TRIP = HISTORY_READS / 2;
 const VERSION_OVERHEAD_BYTES = 256;
 /** A read at a past revision loads whole events, up to this many for each version of its smallest page. */
 const EVENTS_PER_PAST_VERSION = 8;
@@ -75,10 +77,15 @@ export class ReadAhead {
     // A batch ends once it holds `maxHeldEvents`, and comparisons add none.
     let maxItems = 2 * this.#base.thresholds.maxHeldEvents;
     const wanted = new Map<string, { readonly range: Range; readonly maxKeys: number }>();
+    const pastKeys = new Map<string, Range>();
     for (const read of reads) {
       const { range } = read;
       const name = nameOf(range.revision, range);
       if (this.#listings.has(name)) continue;
+      if (range.rangeEnd === null && range.revision !== 0) {
+        if (unreadable(range.revision, this.#base) === null && pastKeys.size < maxItems) pastKeys.set(name, range);
+        continue;
+      }
       const items = range.revision === 0 && maxItems > 0 ? cached(range, MAX_RANGE_KEYS) : null;
       if (items !== null) {
         this.#listings.set(name, { items, isComplete: true });
@@ -88,6 +95,7 @@ export class ReadAhead {
       const maxKeys = this.#keysToRead(read);
       if (maxKeys > (wanted.get(name)?.maxKeys ?? 0)) wanted.set(name, { range, maxKeys });
     }
+    if (pastKeys.size > 0) await this.#fetchPastKeys([...pastKeys]);
     if (wanted.size > 0) {
       const view = await this.#base.view();
       const scans = [...wanted.values()].map(({ range, maxKeys }) => this.#scanOf(view, range, maxKeys));
@@ -95,6 +103,22 @@ export class ReadAhead {
       for (const [n, name] of [...wanted.keys()].entries()) this.#listings.set(name, listings[n]!);
     }
     await this.#loadValues(reads.filter(({ needs }) => needs === 'Values').map(({ range }) => range));
+  }
+
+  /** Single keys need no iterators, so they share their round trips. */
+  async #fetchPastKeys(reads: readonly (readonly [name: string, range: Range])[]): Promise<void> {
+    const view = await this.#base.view();
+    let heldBytes = 0;
+    for (let start = 0; start < reads.length && heldBytes < MAX_VALUE_BYTES; start += PAST_KEYS_PER_TRIP) {
+      const some = reads.slice(start, start + PAST_KEYS_PER_TRIP);
+      for (const [n, version] of (await view.pastVersions(some.map(([, range]) => range))).entries()) {
+        if (heldBytes >= MAX_VALUE_BYTES) break;
+        this.#listings.set(some[n]![0], { items: version === null ? [] : [version], isComplete: true });
+        const bytes = version === null ? 0 : bytesOf(version);
+        heldBytes += bytes;
+        view.reader.retain?.(bytes);
+      }
+    }
   }
 
   #keysToRead({ range, needs }: RangeRead): number {

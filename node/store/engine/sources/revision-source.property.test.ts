@@ -10,7 +10,14 @@ import { Store } from '../../store.ts';
 import { rangesAt } from '../../testing/arbitraries.ts';
 import type { MemoryEngine } from '../../testing/memory-engine.ts';
 import { Model } from '../../testing/model.ts';
-import { bootstrappedEngine, del, entry, put, UNCACHED_OPTIONS } from '../../testing/store-under-test.ts';
+import {
+  bootstrappedEngine,
+  del,
+  entry,
+  put,
+  range as rangeIn,
+  UNCACHED_OPTIONS,
+} from '../../testing/store-under-test.ts';
 import type { Command, Keys, RangeResult } from '../../types.ts';
 import { SPARSE_INDEX_FORMAT } from '../layout/indexed-events.ts';
 import { positionOfHistory } from '../layout/row-keys.ts';
@@ -18,10 +25,11 @@ import { decodeEvent, decodeIndex, type StoredEvent, toVersion } from '../layout
 import { RevisionSource } from './revision-source.ts';
 
 /** Few keys, so that each has many versions. Their index rows must not be confused. */
-const keys = fc.constantFrom('a', 'a\0', 'a\0b', 'ab');
+const KEYS = ['a', 'a\0', 'a\0b', 'ab'];
+const keys = fc.constantFrom(...KEYS);
 
 const puts = fc
-  .tuple(keys, fc.constantFrom(1, 1, 1, 512, 513, 1024, 1025, 3000))
+  .tuple(keys, fc.constantFrom(1, 1, 1, 512, 513, 1024, 1025, 3000, 17_000))
   .map(([key, size]) => put(key, String.fromCharCode(97 + (size % 26)).repeat(size)));
 
 const commands: fc.Arbitrary<Command> = fc.oneof(
@@ -104,6 +112,13 @@ test('every historical read matches a naive store, however sparse the index is',
         );
         deletes.add([{ event, previous: toVersion(previous!) }]);
       }
+      const points = KEYS.flatMap((key) =>
+        Array.from({ length: model.revision - first + 1 }, (_, n) => rangeIn(key, null, { revision: first + n })),
+      );
+      const states = points.map((point) => model.range(point));
+      assert.deepEqual(await Promise.all(points.map((point) => store.reads.range(point))), states);
+      const together = await store.reads.txn({ kind: 'Txn', compares: [], success: points, failure: [] });
+      assert.deepEqual(together.kind === 'Txn' && together.results, states);
       for (let revision = first; revision <= model.revision; revision += 1) {
         for (const read of reads) {
           const range = { ...read, revision };

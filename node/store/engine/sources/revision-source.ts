@@ -1,31 +1,16 @@
 /**
- * Reads the versions that were current at a past revision.
- *
- * Most keys have not changed since, so their newest version is the result. For a key that has changed, the search walks
- * back through history, in which each event points to the version that it replaced. A sparse index of events
- * (indexed-events.ts) shortens the walk: it starts at the key's first indexed event after the revision. If there is no
- * such event, it starts at the newest version.
+ * Reads the versions of a range that were current at a past revision. A key's trail (trails.ts) starts at its first
+ * indexed event after the revision. If there is no such event, it starts at the newest version.
  *
  * The index also finds the keys that were deleted since. If it is full of deletes that do not matter, the read stops
  * scanning it, and takes those keys from recent-deletes.ts.
  */
 
-import { invariant } from '../../commands/errors.ts';
 import { includes, rangeAfter } from '../../keys/key-range.ts';
 import type { Keys } from '../../keys/types.ts';
 import type { EngineReader, Row } from '../engine.ts';
+import { historyKey, indexPrefix, indexRange, keyOfIndex, revisionOfIndex } from '../layout/row-keys.ts';
 import {
-  currentKey,
-  historyKey,
-  indexPrefix,
-  indexRange,
-  indexRangeOfKey,
-  indexRangeOfKeyAfter,
-  keyOfIndex,
-  revisionOfIndex,
-} from '../layout/row-keys.ts';
-import {
-  decodeCurrent,
   decodeEvent,
   decodeIndex,
   type Position,
@@ -35,18 +20,17 @@ import {
 } from '../layout/row-values.ts';
 import { type Overlaid, overlay } from './overlay.ts';
 import { CurrentSource, type RowSource, within } from './row-source.ts';
-
-/**
- * A trail is the search for one key that existed at the revision. If `version` is null, the search must walk back
- * through history from `at`.
- */
-type Trail = { readonly key: Buffer; readonly at: Position; readonly version: Version | null };
+import {
+  followTrails,
+  HISTORY_READS,
+  indexedTrail,
+  readPastVersions,
+  type Trail,
+  trailBefore,
+  trailFrom,
+} from './trails.ts';
 
 const PAGE_ROWS = 1000;
-/** Limits the history rows read at once, because each can have a value of the maximum size. */
-const HISTORY_READS = 64;
-/** A walk that starts at an indexed event ends within this many steps. A longer one looks up such an event. */
-const MAX_WALK_STEPS = 5;
 /** The first page of the index is this many times smaller, because it may show that the index is not worth reading. */
 const FIRST_PAGE_DIVISOR = 10;
 /** The most deleted keys that a read holds in memory at once. */
@@ -99,51 +83,25 @@ export class RevisionSource implements RowSource {
   async count(keys: Keys): Promise<number> {
     const changed = within(lastEvents(this.#events, this.#revision), keys);
     let count = 0;
-    for await (const page of overlay(this.#trails(keys, PAGE_ROWS), changed, false)) count += page.length;
+    const stored: AsyncIterable<(Version | Trail)[]> =
+      keys.rangeEnd === null ? this.#stored(keys, 1) : this.#trails(keys, PAGE_ROWS);
+    for await (const page of overlay(stored, changed, false)) count += page.length;
     return count;
   }
 
   async *#stored(keys: Keys, pageRows: number): AsyncGenerator<Version[]> {
+    if (keys.rangeEnd === null) {
+      const [version] = await readPastVersions(this.reader, [{ key: keys.key, revision: this.#revision }]);
+      if (version) yield [version];
+      return;
+    }
     for await (const trails of this.#trails(keys, pageRows)) {
-      for (const step of stepsOf(trails)) yield await this.#follow(step);
+      for (const step of stepsOf(trails))
+        yield (await followTrails(this.reader, step)).filter((version) => version !== null);
     }
-  }
-
-  /** Follows all trails to their versions, in parallel. */
-  async #follow(trails: readonly Trail[]): Promise<Version[]> {
-    const versions = trails.map(({ version }) => version);
-    let open = trails.flatMap(({ at, version }, n) => (version === null ? [{ n, at }] : []));
-    for (let steps = 0; open.length > 0; steps += 1) {
-      if (steps === MAX_WALK_STEPS) {
-        for (const walk of open) {
-          const at = (await this.#indexedTrail(trails[walk.n]!.key))?.at;
-          if (at !== undefined && at.revision < walk.at.revision) walk.at = at;
-        }
-      }
-      const rows = await this.reader.getMany(open.map(({ at }) => historyKey(at.revision, at.sub)));
-      open = open.flatMap(({ n, at }, read) => {
-        const row = rows[read];
-        invariant(row != null, `event ${at.revision}.${at.sub}, which a later one names, is not in history`);
-        const event = decodeEvent(at, row);
-        if (at.revision > this.#revision) {
-          // A standby's first copy of a key can be any of its versions. The earlier ones never arrive.
-          if (event.previous === null && event.item.version > 1) return [];
-          invariant(event.previous !== null, `event ${at.revision}.${at.sub} has no previous version`);
-          return [{ n, at: event.previous }];
-        }
-        versions[n] = toVersion(event);
-        return [];
-      });
-    }
-    return versions.filter((version) => version !== null);
   }
 
   async *#trails(keys: Keys, pageRows: number): AsyncGenerator<Trail[]> {
-    if (keys.rangeEnd === null) {
-      const trail = await this.#trailOfKey(keys.key);
-      if (trail !== null) yield [trail];
-      return;
-    }
     // One scan serves all parts. Each new scan would make RocksDB skip the same deleted rows again.
     const source = this.#resident ?? new CurrentSource(this.reader, 0, []);
     const newest = this.#fromNewest(source.pages(keys, { descending: false, pageRows }));
@@ -165,33 +123,15 @@ export class RevisionSource implements RowSource {
     }
   }
 
-  async #trailOfKey(key: Buffer): Promise<Trail | null> {
-    const row = await this.reader.get(currentKey(key));
-    const newest = row === null ? null : decodeCurrent(key, row);
-    if (newest === null || newest.modRevision > this.#revision) {
-      const indexed = await this.#indexedTrail(key);
-      if (indexed !== undefined) return indexed;
-    }
-    return newest === null ? null : this.#trailFrom(newest);
-  }
-
   async *#fromNewest(pages: AsyncIterable<Version[]>): AsyncGenerator<Trail[]> {
     for await (const page of pages) {
       const trails: Trail[] = [];
       for (const version of page) {
-        const trail = this.#trailFrom(version);
+        const trail = trailFrom(version, this.#revision);
         if (trail !== null) trails.push(trail);
       }
       yield trails;
     }
-  }
-
-  /** The trail from the newest version, for a key with no indexed event after the revision. */
-  #trailFrom(newest: Version): Trail | null {
-    const { key, modRevision, sub, createRevision } = newest;
-    if (createRevision > this.#revision) return null;
-    const isKnown = modRevision <= this.#revision;
-    return { key, at: { revision: modRevision, sub }, version: isKnown ? newest : null };
   }
 
   /** Yields consecutive parts of a range, each with its keys that have an indexed event after the revision. */
@@ -228,7 +168,7 @@ export class RevisionSource implements RowSource {
       // The last key's rows may continue beyond this page, so look it up separately.
       const last = keyOfIndex(rows.at(-1)!.key);
       if (indexed.at(-1)?.key.equals(last)) indexed.pop();
-      const row = await this.#indexedTrail(last);
+      const row = await indexedTrail(this.reader, last, this.#revision);
       if (row !== undefined) indexed.push({ key: last, row });
       yield { indexed, last };
       rest = rangeAfter(rest, last);
@@ -250,7 +190,10 @@ export class RevisionSource implements RowSource {
         const { item, previous } = decodeEvent(some[n]!, row);
         const { key } = item;
         if (!includes(keys, key)) continue;
-        trails.set(key.toString('latin1'), { key, row: { key, at: previous!, version: null } });
+        trails.set(key.toString('latin1'), {
+          key,
+          row: { key, revision: this.#revision, at: previous!, version: null },
+        });
         keyBytes += key.length;
       }
       if (keyBytes > MAX_DELETED.keyBytes) return null;
@@ -267,38 +210,13 @@ export class RevisionSource implements RowSource {
       const earlier = next !== undefined && indexPrefix(next.key).equals(indexPrefix(row.key)) ? next : null;
       if (earlier !== null && this.#isLater(earlier)) return;
       const key = keyOfIndex(row.key);
-      trails.push({ key, row: this.#trailBefore(key, row, earlier) });
+      trails.push({ key, row: trailBefore(key, this.#revision, row, earlier) });
     });
     return trails;
   }
 
-  /** The trail of one key, or undefined if the key has no indexed event after the revision. */
-  async #indexedTrail(key: Buffer): Promise<Trail | null | undefined> {
-    const [later] = await this.reader.scan(indexRangeOfKeyAfter(key, this.#revision), { limit: 1, reverse: true });
-    if (later === undefined) return undefined;
-    if (decodeIndex(later.value).replaced !== null) return this.#trailBefore(key, later, null);
-    const [earlier] = await this.reader.scan(indexRangeOfKey(key, this.#revision), { limit: 1 });
-    return this.#trailBefore(key, later, earlier ?? null);
-  }
-
   #isLater(row: Row): boolean {
     return revisionOfIndex(row.key) > this.#revision;
-  }
-
-  /**
-   * @param later the first indexed event after the revision
-   * @param earlier the preceding indexed event, or null if there is none
-   */
-  #trailBefore(key: Buffer, later: Row, earlier: Row | null): Trail | null {
-    const { replaced } = decodeIndex(later.value);
-    if (replaced !== null) {
-      return replaced.createRevision > this.#revision ? null : { key, at: replaced.at, version: null };
-    }
-    // The first release wrote index rows without `replaced`, but it indexed every event. `earlier` is therefore the
-    // key's last event at or before the revision.
-    if (earlier === null) return null;
-    const { isDelete, sub } = decodeIndex(earlier.value);
-    return isDelete ? null : { key, at: { revision: revisionOfIndex(earlier.key), sub }, version: null };
   }
 }
 
