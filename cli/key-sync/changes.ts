@@ -47,20 +47,23 @@ export function isWrite({ kind }: Pick<Change, 'kind'>): boolean {
 /**
  * Yields the writes that free space before those that need space. Usage then first falls and afterward rises to its
  * final value, so a quota that allows the final state also allows every step.
- * @param changes a function that returns the changes; it is called again if a write needs space
+ * @param changes a function that returns the changes; it is called once for each direction in `directions`
  */
-export async function* shrinkingFirst(changes: () => AsyncIterable<Change>): AsyncGenerator<Change, void, void> {
-  let hasGrowth = false;
-  for await (const change of changes()) {
-    if (!isWrite(change)) continue;
-    if (grows(change)) hasGrowth = true;
-    else yield change;
+export async function* shrinkingFirst(
+  changes: () => AsyncIterable<Change>,
+  directions: ReadonlySet<Direction>,
+): AsyncGenerator<Change, void, void> {
+  for (const direction of ['Shrinks', 'Grows'] as const) {
+    if (!directions.has(direction)) continue;
+    for await (const change of changes()) if (isWrite(change) && directionOf(change) === direction) yield change;
   }
-  if (hasGrowth) for await (const change of changes()) if (isWrite(change) && grows(change)) yield change;
 }
 
-function grows({ wanted, present }: Pair): boolean {
-  return (wanted?.valueBytes.length ?? -1) > (present?.valueBytes.length ?? -1);
+/** A write that keeps the size counts as shrinking. */
+export type Direction = 'Shrinks' | 'Grows';
+
+export function directionOf({ wanted, present }: Pair): Direction {
+  return (wanted?.valueBytes.length ?? -1) > (present?.valueBytes.length ?? -1) ? 'Grows' : 'Shrinks';
 }
 
 /** Merges two states that are both in key order. */

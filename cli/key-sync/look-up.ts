@@ -24,10 +24,10 @@ export async function* lookUp<T>(
   readsOf: (item: T) => readonly Read[],
 ): AsyncGenerator<readonly [T, readonly (KeyValue | null)[]]> {
   const flush = async function* (batch: readonly T[]) {
-    const results = queryInParts(client, batch.flatMap(readsOf), { build: (part) => ({ then: part.map(getOf) }) });
+    const results = readEach(client, batch.flatMap(readsOf));
     for (const item of batch) {
       const states = [];
-      for (const _ of readsOf(item)) states.push(stateOf((await results.next()).value!));
+      for (const _ of readsOf(item)) states.push((await results.next()).value ?? null);
       yield [item, states] as const;
     }
   };
@@ -43,6 +43,15 @@ export async function* lookUp<T>(
     readCount += count;
   }
   yield* flush(batch);
+}
+
+/** Yields the result of each read, in order. */
+export async function* readEach(client: Client, reads: readonly Read[]): AsyncGenerator<KeyValue | null, void, void> {
+  for (let start = 0; start < reads.length; start += MAX_OPERATIONS) {
+    const some = reads.slice(start, start + MAX_OPERATIONS);
+    for await (const result of queryInParts(client, some, { build: (part) => ({ then: part.map(getOf) }) }))
+      yield stateOf(result);
+  }
 }
 
 export function getOf({ key, revision }: Read) {

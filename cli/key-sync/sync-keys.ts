@@ -3,7 +3,7 @@ import { jsonField } from '../../client/bytes.ts';
 import { UserError } from '../../platform/text/user-error.ts';
 import { isConsentTyped } from '../consent.ts';
 import { Progress, printJson, printLines } from '../terminal/output.ts';
-import { type Change, changesOf, isWrite, type Pair, shrinkingFirst } from './changes.ts';
+import { type Change, changesOf, type Direction, directionOf, isWrite, type Pair, shrinkingFirst } from './changes.ts';
 import { failOnClosedOutput } from './closed-output.ts';
 import type { Connection } from './connect-runner.ts';
 import { reportDrift } from './exit-code.ts';
@@ -32,7 +32,11 @@ export type Sync = {
   readonly options: SyncOptions;
 };
 
-type Preview = { readonly changeCount: number; readonly stepCount: number };
+type Preview = {
+  readonly changeCount: number;
+  readonly stepCount: number;
+  readonly directions: ReadonlySet<Direction>;
+};
 
 export function syncKeys(source: Source, sync: Sync): Promise<void> {
   return failOnClosedOutput(sync.options, () => previewAndWrite(source, sync));
@@ -54,7 +58,7 @@ async function previewAndWrite(source: Source, sync: Sync): Promise<void> {
     if (preview.stepCount === 0 || options.dryRun) return;
     if (!(await isWanted(options))) throw new UserError('nothing was changed');
     await withUndo({ connection, options, progress }, await readRevision(client, scope), () =>
-      write(shrinkingFirst(changes), preview, sync, progress),
+      write(shrinkingFirst(changes, preview.directions), preview, sync, progress),
     );
   } finally {
     progress.clear();
@@ -70,12 +74,15 @@ async function* within({ excluded }: Scope, pairs: AsyncIterable<Pair>, onPair: 
 
 async function show(changes: AsyncIterable<Change>, source: Source, sync: Sync, progress: Progress): Promise<Preview> {
   let conflictCount = 0;
+  const directions = new Set<Direction>();
   const writes = async function* (): AsyncGenerator<Change> {
     for await (const change of changes) {
       progress.clear();
       print(change, source, sync.options);
       if (change.kind === 'Conflict') conflictCount++;
-      if (isWrite(change)) yield change;
+      if (!isWrite(change)) continue;
+      directions.add(directionOf(change));
+      yield change;
     }
   };
   let [changeCount, stepCount] = [0, 0];
@@ -88,7 +95,7 @@ async function show(changes: AsyncIterable<Change>, source: Source, sync: Sync, 
   const summary =
     stepCount === 0 ? ['nothing to change', ...source.hints].join('; ') : `${changeCount} to change in ${how}`;
   progress.done(`${source.target}: ${summary}`);
-  return { changeCount, stepCount };
+  return { changeCount, stepCount, directions };
 }
 
 function conflictError({ target }: Source, count: number): UserError {

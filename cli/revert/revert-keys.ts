@@ -3,15 +3,17 @@ import type { Client } from '../../client/client.ts';
 import type { KeyChange } from '../../client/keys/history.ts';
 import { UserError } from '../../platform/text/user-error.ts';
 import type { Pair } from '../key-sync/changes.ts';
-import { lookUp } from '../key-sync/look-up.ts';
-import { formatRevisions, gapsOf, type Revisions } from '../key-sync/revisions.ts';
+import { formatRevisions, gapsOf, type RevisionRange, type Revisions } from '../key-sync/revisions.ts';
 import { isExcluded, readRevision, type Scope } from '../key-sync/scope.ts';
 import { type Sync, syncKeys } from '../key-sync/sync-keys.ts';
 import { Progress } from '../terminal/output.ts';
+import { KeyStates } from './key-states.ts';
 import { type RevertedKey, RevertedKeys } from './reverted-keys.ts';
 
 /** The most that members allow. */
 const PAGE_CHANGES = 1000;
+/** The keys whose states are read together. */
+const BATCH = { keys: 1000, keyBytes: 1 << 20 };
 
 /** @throws CompactedError if the state before the revisions is no longer available */
 export async function revertKeys(revisions: Revisions, sync: Sync): Promise<void> {
@@ -24,19 +26,21 @@ export async function revertKeys(revisions: Revisions, sync: Sync): Promise<void
     throw new UserError(`${problem}: check the revisions and --endpoints`, 1, 'future_revision');
   }
   using keys = new RevertedKeys();
-  for await (const change of changesIn(client, scope, revisions)) keys.addChange(change);
+  for await (const [change, range] of changesIn(client, scope, revisions))
+    keys.addChange(change, revisionBefore(range));
   // After a single put, the key's present revision shows any other change. That spares the rest of the history.
   if (!keys.hasOnlySinglePuts) {
-    for await (const { item } of changesIn(client, scope, gapsOf(revisions, newest)))
+    for await (const [{ item }] of changesIn(client, scope, gapsOf(revisions, newest)))
       keys.addOtherChange(item.keyBytes, item.modRevision);
   }
-  // The history silently omits what is compacted, but this read fails. Revision 1 is the empty store.
-  await readRevision(client, scope, Math.max(1, first - 1));
+  // The history silently omits what is compacted, but this read fails.
+  await readRevision(client, scope, revisionBefore(revisions[0]!));
   const list = revisions.length > 3 ? `from ${first} to ${last}` : formatRevisions(revisions);
+  const states = new KeyStates(client);
   await syncKeys(
     {
       target: `revert ${first === last ? 'revision' : 'revisions'} ${list}`,
-      pairs: () => pairsOf(client, keys, newest),
+      pairs: () => pairsOf(states, keys, newest),
       // A key is deleted only if the revisions created it, and nothing has changed it since.
       deletesLeasedKeys: true,
       verbs: { Create: 'restore', Update: 'revert' },
@@ -46,15 +50,29 @@ export async function revertKeys(revisions: Revisions, sync: Sync): Promise<void
   );
 }
 
-/** Yields the changes newest first. */
-async function* changesIn(client: Client, scope: Scope, revisions: Revisions): AsyncGenerator<KeyChange> {
+/** Revision 1 is the empty store. */
+function revisionBefore({ first }: RevisionRange): number {
+  return Math.max(1, first - 1);
+}
+
+/** Yields the changes newest first, each with its range of revisions. */
+async function* changesIn(
+  client: Client,
+  scope: Scope,
+  revisions: Revisions,
+): AsyncGenerator<[KeyChange, RevisionRange]> {
   const progress = new Progress();
   try {
-    for (const { first, last } of revisions.toReversed()) {
-      const options = { prefix: scope.isPrefix, minRevision: first, maxRevision: last, limit: PAGE_CHANGES };
+    for (const range of revisions.toReversed()) {
+      const options = {
+        prefix: scope.isPrefix,
+        minRevision: range.first,
+        maxRevision: range.last,
+        limit: PAGE_CHANGES,
+      };
       for await (const change of client.history(scope.key, options)) {
         progress.show(`reading revision ${change.item.modRevision}`);
-        if (!isExcluded(scope.excluded, change.item.keyBytes)) yield change;
+        if (!isExcluded(scope.excluded, change.item.keyBytes)) yield [change, range];
       }
     }
   } finally {
@@ -62,13 +80,32 @@ async function* changesIn(client: Client, scope: Scope, revisions: Revisions): A
   }
 }
 
-async function* pairsOf(client: Client, keys: Iterable<RevertedKey>, newest: number): AsyncGenerator<Pair> {
-  // A past revision costs a member ten times as much as the present one, and a created key has no earlier state.
-  const readsOf = ({ key, first, isCreated }: RevertedKey) =>
-    (isCreated ? [newest] : [newest, first - 1]).map((revision) => ({ key, revision }));
-  for await (const [reverted, [present = null, wanted = null]] of lookUp(client, keys, readsOf)) {
-    const { key, last, isDeleted, hasOtherChange } = reverted;
-    const isAsLeft = (present?.modRevision ?? 0) === (isDeleted ? 0 : last);
-    yield { key, wanted, present, hasChangedSince: hasOtherChange === 1 || !isAsLeft };
+async function* pairsOf(states: KeyStates, keys: Iterable<RevertedKey>, newest: number): AsyncGenerator<Pair> {
+  for (const batch of batchesOf(keys)) {
+    const presentStates = states.read(batch.map(({ key }) => ({ key, revision: newest })));
+    // A created key has no earlier state.
+    const wantedStates = states.read(
+      batch.filter(({ isCreated }) => !isCreated).map(({ key, earlier }) => ({ key, revision: earlier })),
+    );
+    for (const { key, last, isCreated, isDeleted, hasOtherChange } of batch) {
+      const present = (await presentStates.next()).value ?? null;
+      const wanted = isCreated ? null : ((await wantedStates.next()).value ?? null);
+      const isAsLeft = (present?.modRevision ?? 0) === (isDeleted ? 0 : last);
+      yield { key, wanted, present, hasChangedSince: hasOtherChange === 1 || !isAsLeft };
+    }
   }
+}
+
+function* batchesOf(keys: Iterable<RevertedKey>): Generator<RevertedKey[]> {
+  let batch: RevertedKey[] = [];
+  let keyBytes = 0;
+  for (const reverted of keys) {
+    batch.push(reverted);
+    keyBytes += reverted.key.length;
+    if (batch.length < BATCH.keys && keyBytes < BATCH.keyBytes) continue;
+    yield batch;
+    batch = [];
+    keyBytes = 0;
+  }
+  yield batch;
 }

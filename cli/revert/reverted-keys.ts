@@ -7,6 +7,8 @@ export type RevertedKey = {
   /** The first and the last of the reverted revisions that changed the key. */
   readonly first: number;
   readonly last: number;
+  /** A revision at which the key had its state from before the first of them. Many keys share it. */
+  readonly earlier: number;
   /** 1 if the first of them created the key. */
   readonly isCreated: 0 | 1;
   /** 1 if the last of them deleted the key. */
@@ -25,20 +27,26 @@ export class RevertedKeys implements Disposable {
     this.#database.exec(`
       PRAGMA cache_size = -16384;
       PRAGMA journal_mode = OFF;
-      CREATE TABLE keys (key BLOB PRIMARY KEY, first, last, isCreated, isDeleted, hasOtherChange DEFAULT 0) WITHOUT ROWID;
+      CREATE TABLE keys (key BLOB PRIMARY KEY, first, last, earlier, isCreated, isDeleted, hasOtherChange DEFAULT 0)
+        WITHOUT ROWID;
       BEGIN`);
     this.#addChange = this.#database.prepare(`
-      INSERT INTO keys (key, first, last, isCreated, isDeleted) VALUES (:key, :revision, :revision, :isCreated, :isDeleted)
-      ON CONFLICT DO UPDATE SET first = :revision, isCreated = :isCreated`);
+      INSERT INTO keys (key, first, last, earlier, isCreated, isDeleted)
+      VALUES (:key, :revision, :revision, :earlier, :isCreated, :isDeleted)
+      ON CONFLICT DO UPDATE SET first = :revision, earlier = :earlier, isCreated = :isCreated`);
     this.#addOtherChange = this.#database.prepare('UPDATE keys SET hasOtherChange = 1 WHERE key = ? AND first < ?');
   }
 
-  /** Records a change to revert. The changes must come newest first. */
-  addChange({ type, item }: KeyChange): void {
+  /**
+   * Records a change to revert. The changes must come newest first.
+   * @param earlier a revision after which all changes up to this one are reverted
+   */
+  addChange({ type, item }: KeyChange, earlier: number): void {
     const isDeleted = type === 'delete';
     this.#addChange.run({
       key: item.keyBytes,
       revision: item.modRevision,
+      earlier,
       isCreated: Number(!isDeleted && item.version === 1),
       isDeleted: Number(isDeleted),
     });
