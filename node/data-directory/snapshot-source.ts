@@ -7,6 +7,7 @@ import {
   CHAIN_BEGIN,
   type ChainPosition,
   encodeHeaderChunk,
+  encodeRows,
   encodeRowsChunk,
 } from './snapshot-format/chunks.ts';
 import type { RowPages } from './state-rows.ts';
@@ -18,7 +19,8 @@ const CHUNK_ROWS = 16_384;
 
 /** The key at which a chunk starts, so that resuming does not reread the earlier rows. */
 type Start = { readonly at: ChainPosition; readonly from: Buffer };
-type Content = { readonly rows: readonly Row[]; readonly isLast: boolean };
+/** The rows of a chunk. Those of `earlier` pages are already encoded. */
+type Content = { readonly earlier: readonly Buffer[]; readonly rows: readonly Row[]; readonly isLast: boolean };
 
 export class EngineSnapshotSource implements SnapshotSource {
   readonly id: string;
@@ -68,8 +70,8 @@ export class RowChunks {
     if (this.#starts.length === 0) this.#starts.push({ at: afterChunk(header, CHAIN_BEGIN), from: Buffer.alloc(0) });
     const start = this.#starts[Math.min(Math.max(from, 1), this.#starts.length) - 1]!;
     let { at } = start;
-    for await (const { rows, isLast } of contentsOf(this.#rowsFrom(start.from), this.#chunkBytes)) {
-      const chunk = encodeRowsChunk(rows, isLast, at);
+    for await (const { earlier, rows, isLast } of contentsOf(this.#rowsFrom(start.from), this.#chunkBytes)) {
+      const chunk = encodeRowsChunk(rows, isLast, at, earlier);
       if (at.number >= from) yield chunk;
       at = afterChunk(chunk, at);
       if (!isLast && at.number > this.#starts.length) this.#starts.push({ at, from: keyAfter(rows.at(-1)!.key) });
@@ -82,8 +84,8 @@ export async function* chunksOf(header: SnapshotHeader, pages: RowPages): AsyncG
   const first = encodeHeaderChunk(header);
   yield first;
   let at = afterChunk(first, CHAIN_BEGIN);
-  for await (const { rows, isLast } of contentsOf(pages, CHUNK_BYTES)) {
-    const chunk = encodeRowsChunk(rows, isLast, at);
+  for await (const { earlier, rows, isLast } of contentsOf(pages, CHUNK_BYTES)) {
+    const chunk = encodeRowsChunk(rows, isLast, at, earlier);
     yield chunk;
     at = afterChunk(chunk, at);
   }
@@ -91,17 +93,24 @@ export async function* chunksOf(header: SnapshotHeader, pages: RowPages): AsyncG
 
 /** Groups rows into chunks. A full chunk is never the last; an empty one follows if needed. */
 async function* contentsOf(pages: RowPages, chunkBytes: number): AsyncGenerator<Content, void, undefined> {
-  let rows: Row[] = [];
+  let earlier: Buffer[] = [];
+  let rowCount = 0;
   let bytes = 0;
   for await (const page of pages) {
+    let rows: Row[] = [];
     for (const row of page) {
       rows.push(row);
       bytes += row.key.length + row.value.length;
-      if (rows.length < CHUNK_ROWS && bytes < chunkBytes) continue;
-      yield { rows, isLast: false };
+      rowCount += 1;
+      if (rowCount < CHUNK_ROWS && bytes < chunkBytes) continue;
+      yield { earlier, rows, isLast: false };
+      earlier = [];
+      rowCount = 0;
       rows = [];
       bytes = 0;
     }
+    // Each row has two native buffers, which are expensive to collect once they reach V8's old generation.
+    if (rows.length > 0) earlier.push(encodeRows(rows));
   }
-  yield { rows, isLast: true };
+  yield { earlier, rows: [], isLast: true };
 }

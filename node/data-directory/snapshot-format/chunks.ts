@@ -39,19 +39,36 @@ export function encodeHeaderChunk(header: SnapshotHeader): Buffer {
   return seal(chunk, HEADER, CHAIN_BEGIN);
 }
 
-export function encodeRowsChunk(rows: readonly Row[], isLast: boolean, at: ChainPosition): Buffer {
-  let bytes = CHUNK_FRAME_BYTES;
-  for (const { key, value } of rows) bytes += 8 + key.length + value.length;
-  const chunk = Buffer.allocUnsafeSlow(bytes);
+/** @param earlier the chunk's first rows, from `encodeRows` */
+export function encodeRowsChunk(
+  rows: readonly Row[],
+  isLast: boolean,
+  at: ChainPosition,
+  earlier: readonly Buffer[] = [],
+): Buffer {
+  const chunk = encodeRows(
+    rows,
+    earlier.reduce((bytes, { length }) => bytes + length, CHUNK_FRAME_BYTES),
+  );
   let offset = CHUNK_FRAME_BYTES;
+  for (const part of earlier) offset += part.copy(chunk, offset);
+  return seal(chunk, isLast ? LAST_ROWS : ROWS, at);
+}
+
+/** @param start the number of bytes to leave uninitialized before the rows */
+export function encodeRows(rows: readonly Row[], start = 0): Buffer {
+  let bytes = start;
+  for (const { key, value } of rows) bytes += 8 + key.length + value.length;
+  const encoded = Buffer.allocUnsafeSlow(bytes);
+  let offset = start;
   for (const { key, value } of rows) {
-    chunk.writeUInt32LE(key.length, offset);
-    chunk.writeUInt32LE(value.length, offset + 4);
-    chunk.set(key, offset + 8);
-    chunk.set(value, offset + 8 + key.length);
+    encoded.writeUInt32LE(key.length, offset);
+    encoded.writeUInt32LE(value.length, offset + 4);
+    encoded.set(key, offset + 8);
+    encoded.set(value, offset + 8 + key.length);
     offset += 8 + key.length + value.length;
   }
-  return seal(chunk, isLast ? LAST_ROWS : ROWS, at);
+  return encoded;
 }
 
 /** The position in the chain after this chunk. */

@@ -11,10 +11,12 @@ import { assertAvailable } from '../errors/assert-available.ts';
 /**
  * Replaces the signing key in the snapshot's chunks. Its `rows` are exported only to etcd's format, which has no key.
  *
+ * @param largeValueRevision see `allRows`
  * @throws RequestError if the cluster refuses the snapshot, which is then closed
  */
 export async function prepareBackup(
   source: SnapshotSource,
+  largeValueRevision: number | undefined,
   auth: AuthState,
   dependency: Dependency,
 ): Promise<SnapshotSource> {
@@ -26,6 +28,6 @@ export async function prepareBackup(
     await source.close();
     throw error;
   }
-  const chunks = new RowChunks(header, (first) => redactRows(allRows(rows, first)));
+  const chunks = new RowChunks(header, (first) => redactRows(allRows(rows, first, largeValueRevision)));
   return { id, header, rows, chunks: (from) => chunks.chunks(from), close: () => source.close() };
 }
