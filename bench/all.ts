@@ -28,6 +28,7 @@ export const PUBLISHED: Measurements = {
   switchover: bench('switchover'),
   backups: bench('backup'),
   rewind: bench('rewind'),
+  past: bench('past'),
   operator: bench('operator'),
   // These files run one at a time. Another file that shares the cluster would run beside the first.
   kubernetes: [

@@ -26,6 +26,7 @@ import { titleOf } from './large/run.ts';
 import { measureLinks, parseCases } from './links/measure.ts';
 import { measureLoads, parseSelection } from './loads.ts';
 import { measureOperator } from './operator/measure.ts';
+import { measurePast, type PastOptions } from './past.ts';
 import { MAX_PROMOTED_BYTES, measurePromotions } from './promotions.ts';
 import { measureRewind } from './rewind.ts';
 import { selectionOption } from './selection-option.ts';
@@ -84,11 +85,7 @@ program
   .addOption(selectionOption('--stores <names>', 'stores', STORES, '30MB'))
   .addOption(selectionOption('--only <names>', 'workloads', WORKLOADS))
   .addOption(selectionOption('--protocols <names>', 'protocols', PROTOCOLS))
-  .addOption(
-    new Option('--against <systems>', 'comma-separated: etcd, last-release, or the directory of another checkout')
-      .argParser(parseBaselines)
-      .default([etcd], 'etcd'),
-  )
+  .addOption(againstOption())
   .option('--members <n>', 'members per cluster', parsePositive, 1)
   .option('--tls', 'use TLS for clients and peers', false)
   .option('--rounds <n>', 'rounds per workload, alternating between the systems', parsePositive, 3)
@@ -205,6 +202,17 @@ program
   .action(({ scale }: { scale: number }) => measureRewind(scale));
 
 program
+  .command('past')
+  .description("compare a member's CPU time for reads of a past revision, snapshots and revert")
+  .addOption(againstOption())
+  .option('--rounds <n>', 'rounds per workload, alternating between the systems', parsePositive, 3)
+  .option('--scale <factor>', 'multiplier for the numbers of keys', parseScale, 1)
+  .action((options: PastOptions) => {
+    if (options.against.includes(etcd)) requirePrograms('etcd', 'etcdctl');
+    return measurePast(options);
+  });
+
+program
   .command('follow')
   .description('measure member CPU time per put, with and without log archiving')
   .option('--rounds <n>', 'alternating runs with and without archiving', parsePositive, 5)
@@ -256,6 +264,12 @@ await program.parseAsync();
 function requirePrograms(...programs: string[]): void {
   const missing = findMissingPrograms(programs);
   if (missing.length > 0) program.error(`error: ${missing.join(', ')} not found: install them, or add them to PATH`);
+}
+
+function againstOption(): Option {
+  return new Option('--against <systems>', 'comma-separated: etcd, last-release, or the directory of another checkout')
+    .argParser(parseBaselines)
+    .default([etcd], 'etcd');
 }
 
 function parseScale(text: string): number {
