@@ -67,7 +67,7 @@ export class StoreView {
     return keys.map((key, n) => this.versionIn(key, rows[n]!));
   }
 
-  /** Like `newest`, for at most `HISTORY_READS` keys at revisions that are not compacted. */
+  /** Like `newest`, at revisions that are not compacted. Each read may load a value of the maximum size. */
   async pastVersions(reads: readonly KeyAt[]): Promise<(Version | null)[]> {
     const versions = await readPastVersions(this.reader, reads);
     const { tombstones } = this;

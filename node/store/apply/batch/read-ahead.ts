@@ -42,7 +42,8 @@ const KEY_BYTES_PER_ITEM = 1024;
 export const MAX_VALUE_BYTES: number = 4 << 20;
 const MAX_SELECTED_VERSIONS = 50_000;
 const VALUES_PER_TRIP = 2048;
-const PAST_KEYS_PER_TRIP = HISTORY_READS / 2;
+/** The reads of single keys at past revisions that share a round trip. Each loads a whole event. */
+const PAST_TRIP = { keys: 128, bytes: 8 << 20, keysOfUnknownSize: HISTORY_READS / 2 };
 const VERSION_OVERHEAD_BYTES = 256;
 /** A read at a past revision loads whole events, up to this many for each version of its smallest page. */
 const EVENTS_PER_PAST_VERSION = 8;
@@ -108,9 +109,11 @@ export class ReadAhead {
   /** Single keys need no iterators, so they share their round trips. */
   async #fetchPastKeys(reads: readonly (readonly [name: string, range: Range])[]): Promise<void> {
     const view = await this.#base.view();
+    const oldest = reads.reduce((least, [, { revision }]) => Math.min(least, revision), this.#base.revision);
+    const keysPerTrip = pastKeysPerTrip(this.#base.bounds.mostItemBytes(oldest));
     let heldBytes = 0;
-    for (let start = 0; start < reads.length && heldBytes < MAX_VALUE_BYTES; start += PAST_KEYS_PER_TRIP) {
-      const some = reads.slice(start, start + PAST_KEYS_PER_TRIP);
+    for (let start = 0; start < reads.length && heldBytes < MAX_VALUE_BYTES; start += keysPerTrip) {
+      const some = reads.slice(start, start + keysPerTrip);
       for (const [n, version] of (await view.pastVersions(some.map(([, range]) => range))).entries()) {
         if (heldBytes >= MAX_VALUE_BYTES) break;
         this.#listings.set(some[n]![0], { items: version === null ? [] : [version], isComplete: true });
@@ -172,6 +175,11 @@ export class ReadAhead {
     for (const [name, { items, isComplete }] of this.#listings)
       this.#listings.set(name, { items: items.map((version) => loaded.get(version) ?? version), isComplete });
   }
+}
+
+function pastKeysPerTrip(mostItemBytes: number): number {
+  if (!Number.isFinite(mostItemBytes)) return PAST_TRIP.keysOfUnknownSize;
+  return Math.min(PAST_TRIP.keys, Math.ceil(PAST_TRIP.bytes / mostItemBytes));
 }
 
 async function firstVersions(source: RowSource, keys: Keys, limit: number): Promise<Listing<Version>> {

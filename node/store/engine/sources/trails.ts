@@ -30,11 +30,7 @@ const MAX_WALK_STEPS = 5;
 /** Passing a larger value costs more than a lookup in the index, which needs an iterator. */
 const MAX_PASSED_BYTES = 16 << 10;
 
-/**
- * The version of each key, possibly without its value, or null if the key did not exist.
- *
- * @param reads at most `HISTORY_READS`
- */
+/** The version of each key, possibly without its value, or null if the key did not exist. */
 export async function readPastVersions(reader: EngineReader, reads: readonly KeyAt[]): Promise<(Version | null)[]> {
   const rows = await reader.getMany(reads.map(({ key }) => currentKey(key)));
   const trails = await Promise.all(
@@ -93,7 +89,7 @@ export function trailBefore(key: Buffer, revision: number, later: Row, earlier: 
   return isDelete ? null : { key, revision, at: { revision: revisionOfIndex(earlier.key), sub }, version: null };
 }
 
-type Walk = { readonly n: number; at: Position; hasUsedIndex: boolean };
+type Walk = { readonly n: number; readonly at: Position; readonly hasUsedIndex: boolean };
 
 /** Follows all trails to their versions, in parallel. */
 export async function followTrails(
@@ -108,32 +104,38 @@ export async function followTrails(
   for (let steps = 1; walks.length > 0; steps += 1) {
     const rows = await reader.getMany(walks.map(({ at }) => historyKey(at.revision, at.sub)));
     const unfinished: Walk[] = [];
+    const lookUps: Promise<Walk | null>[] = [];
     for (const [read, walk] of walks.entries()) {
       const { n, at } = walk;
-      const { key, revision } = trails[n]!;
+      const trail = trails[n]!;
       const row = rows[read];
       invariant(row != null, () => `event ${at.revision}.${at.sub}, which a later one names, is not in history`);
       const event = decodeEvent(at, row);
-      if (at.revision <= revision) {
+      if (at.revision <= trail.revision) {
         versions[n] = toVersion(event);
         continue;
       }
-      let next = event.previous;
+      const next = event.previous;
       // A standby's first copy of a key can be any of its versions. The earlier ones never arrive.
       invariant(
         next !== null || event.item.version > 1,
         () => `event ${at.revision}.${at.sub} has no previous version`,
       );
       if (!walk.hasUsedIndex && (next === null || steps >= MAX_WALK_STEPS || row.length > MAX_PASSED_BYTES)) {
-        walk.hasUsedIndex = true;
-        const shortcut = (await indexedTrail(reader, key, revision))?.at;
-        if (shortcut !== undefined && shortcut.revision < at.revision) next = shortcut;
+        lookUps.push(shorten(reader, trail, walk, next));
+      } else if (next !== null) {
+        unfinished.push({ ...walk, at: next });
       }
-      if (next === null) continue;
-      walk.at = next;
-      unfinished.push(walk);
     }
+    if (lookUps.length > 0) unfinished.push(...(await Promise.all(lookUps)).filter((walk) => walk !== null));
     walks = unfinished;
   }
   return versions;
+}
+
+/** Continues a walk where the index points, unless the walk has passed that event. Null if it cannot continue. */
+async function shorten(reader: EngineReader, trail: Trail, walk: Walk, next: Position | null): Promise<Walk | null> {
+  const shortcut = (await indexedTrail(reader, trail.key, trail.revision))?.at;
+  const at = shortcut !== undefined && shortcut.revision < walk.at.revision ? shortcut : next;
+  return at && { n: walk.n, at, hasUsedIndex: true };
 }
