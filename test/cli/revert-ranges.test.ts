@@ -19,7 +19,7 @@ async function setUp(t: TestContext, refusesPage = (_n: number): boolean => fals
     endpoints: [url],
     timeoutMs: 60_000,
     fetch: async (target, init) => {
-      const { pathname, searchParams } = new URL(String(target));
+      const { pathname, searchParams } = new URL(new Request(target).url);
       if (pathname === '/v1/txn') requests.transactions++;
       else if (!searchParams.has('count_only') && refusesPage(++requests.pages))
         return Response.json({ error: { code: 'permission_denied', message: 'denied' } }, { status: 403 });
