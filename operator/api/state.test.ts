@@ -25,6 +25,11 @@ const cases: readonly (readonly [states: string, allowed: readonly Procedure[], 
   ['Bootstrapping', ['Rollout'], clusterOf({}, { hasFormed: undefined, founding })],
   ['Restoring', ['Restore', 'Rollout'], clusterOf({}, { restore })],
   ['Restoring', ['Restore', 'Rollout'], clusterOf({}, { hibernation, restore: { ...restore, step: 'Stopping' } })],
+  [
+    'FinishingRestore',
+    ['ManualReplacement', 'Restore', 'Rollout'],
+    clusterOf({}, { restore: { ...restore, step: 'Bootstrapping' } }),
+  ],
   ['RecoveringQuorum', ['Backup'], clusterOf({}, { quorumRecovery })],
   ['Restoring and RecoveringQuorum', [], clusterOf({}, { restore, quorumRecovery })],
 ];

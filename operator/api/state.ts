@@ -13,6 +13,8 @@ export type State =
   | 'Hibernating'
   /** A restore in place has not deleted the cluster that it replaces yet. Afterward, the RaftCluster is `New` again. */
   | 'Restoring'
+  /** The restored cluster is being created from the RaftCluster's own backups, and may already run. */
+  | 'FinishingRestore'
   | 'New'
   | 'Bootstrapping'
   /** The members start after a hibernation, or after a restore that has failed. */
@@ -31,6 +33,7 @@ export function statesOf(cluster: RaftCluster): readonly State[] {
   if (isLeaving(cluster)) states.push('Deleting');
   if (spec.replicas === 0) states.push('Hibernating');
   if (isReplacingCluster(status)) states.push('Restoring');
+  if (status.restore?.step === 'Bootstrapping') states.push('FinishingRestore');
   if (phase === 'New' || phase === 'Bootstrapping') states.push(phase);
   if (spec.replicas > 0 && status.hibernation !== undefined && phase !== 'Retiring') states.push('Resuming');
   if (isRecoveringQuorum(status)) states.push('RecoveringQuorum');
@@ -68,6 +71,7 @@ const refusals: Readonly<Record<State, Readonly<Record<Procedure, Refusal>>>> = 
     Restore: ALLOWED,
     Rollout: ALLOWED,
   },
+  FinishingRestore: { Backup: 'is being restored', ManualReplacement: ALLOWED, Restore: ALLOWED, Rollout: ALLOWED },
   New: {
     Backup: 'is not bootstrapped yet',
     ManualReplacement: inProgress('the bootstrap'),
@@ -99,4 +103,12 @@ const refusals: Readonly<Record<State, Readonly<Record<Procedure, Refusal>>>> = 
 export function findStateRefusal(procedure: Procedure, cluster: RaftCluster): Refusal {
   const found = statesOf(cluster).map((state) => refusals[state][procedure]);
   return found.find((refusal) => refusal !== ALLOWED) ?? ALLOWED;
+}
+
+/**
+ * Whether `spec.paused` keeps the cluster in its states; only a deletion continues. Report this before a state's
+ * refusal, which tells the user to wait.
+ */
+export function isSuspended(cluster: RaftCluster): boolean {
+  return cluster.spec.paused && !isLeaving(cluster);
 }

@@ -130,7 +130,10 @@ test('no backup starts for a paused, hibernated, deleted, unbootstrapped, copyin
     [/without a complete copy/, {}, notReady('AwaitingSource')],
     [/without a complete copy/, {}, notReady('CopyingSource')],
     [/is paused/, { paused: true }],
+    [/is paused/, { paused: true }, { hasFormed: false }],
     [/replicas is 0/, { replicas: 0 }],
+    [/is being restored/, {}, { restore: { step: 'Bootstrapping', since: '' } }],
+    [/replicas is 0/, { replicas: 0 }, { restore: { step: 'Bootstrapping', since: '' } }],
     [/is not bootstrapped yet/, {}, { hasFormed: false }],
     [/has no backup destination: set spec\.backup/, { backup: undefined }],
   ];

@@ -9,7 +9,7 @@
 import type { KnownBackups, RaftBackupStatus } from '../api/backup.ts';
 import { type BackupScope, currentBackups, stampOf } from '../api/backup-scope.ts';
 import { nextTime } from '../api/schedule.ts';
-import { findStateRefusal } from '../api/state.ts';
+import { findStateRefusal, isSuspended } from '../api/state.ts';
 import type { BackupStatus, RaftCluster } from '../api/types.ts';
 import type { BackupRun } from '../observe/types.ts';
 import type { ActionEvent } from '../plan/actions.ts';
@@ -157,10 +157,9 @@ function blockerOf(cluster: RaftCluster): string | null {
   const { metadata, spec, status } = cluster;
   const { name } = metadata;
   if (spec.backup === undefined) return `RaftCluster ${name} has no backup destination: set spec.backup`;
-  // The restored cluster is new, and may already run, but its restore has not finished.
-  const excluded = status.restore?.step === 'Bootstrapping' ? 'is being restored' : findStateRefusal('Backup', cluster);
+  if (isSuspended(cluster)) return `RaftCluster ${name} is paused`;
+  const excluded = findStateRefusal('Backup', cluster);
   if (excluded !== null) return `RaftCluster ${name} ${excluded}`;
-  if (spec.paused) return `RaftCluster ${name} is paused`;
   const reason = status.conditions?.find(({ type }) => type === 'Ready')?.reason;
   const isCopying = reason === 'AwaitingSource' || reason === 'CopyingSource';
   return isCopying ? `RaftCluster ${name} is a standby without a complete copy of its source` : null;

@@ -6,7 +6,7 @@ import { isReleaseTooOld, OLDEST_PEER_RELEASE } from '../../../node/formats/peer
 import { phaseOf } from '../../api/phase.ts';
 import { bytesText, quantityValue } from '../../api/quantity.ts';
 import type { RestoreRequest } from '../../api/restore-request.ts';
-import { findStateRefusal } from '../../api/state.ts';
+import { findStateRefusal, isSuspended } from '../../api/state.ts';
 import type { ClusterView, Instance } from '../../view/cluster-view.ts';
 import { isStandby } from '../access/wanted-access.ts';
 import { listClusterIdConflicts } from '../identity/cluster-id.ts';
@@ -19,9 +19,9 @@ export function findRestoreRefusal(
 ): string | null {
   const { cluster, spec, status, observed } = view;
   if (spec.backup === undefined) return 'the RaftCluster has no backup destination: set spec.backup';
+  if (isSuspended(cluster)) return 'the cluster is paused: set spec.paused to false';
   const excluded = findStateRefusal('Restore', cluster);
   if (excluded !== null) return excluded;
-  if (spec.paused) return 'the cluster is paused: set spec.paused to false';
   if (replaces !== (status.clusterID ?? null))
     return `the cluster ID has changed to ${status.clusterID ?? 'none'} since the request: check the cluster, and request the restore again`;
   const [conflict] = listClusterIdConflicts(view);

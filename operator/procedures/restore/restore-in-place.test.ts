@@ -43,6 +43,13 @@ const withVolume = (change: object) => ({
 
 const refused: Readonly<Record<string, readonly [Scene, RegExp]>> = {
   'a paused cluster': [{ spec: { paused: true } }, /paused/],
+  'a paused quorum recovery, which would never finish': [
+    {
+      spec: { paused: true },
+      status: { quorumRecovery: { step: 'Recovering', nonce: 'n', survivors: [], lost: [], since: '' } },
+    },
+    /paused/,
+  ],
   'a hibernating cluster': [{ spec: { replicas: 0 } }, /hibernating/],
   'a cluster without backups': [{ spec: { backup: undefined } }, /set spec.backup/],
   'a standby': [{ observed: { instances: withLeader({ following: 'ff' }) } }, /standby/],
