@@ -47,6 +47,13 @@ test('a running archiver reports why the log is not being archived', async () =>
   assert.equal((await reported({ pods })).message, 'the archiver pod is not ready yet');
 });
 
+test('a pod that was evicted or shut down with its node does not hide its successor', async () => {
+  for (const phase of ['Failed', 'Succeeded']) {
+    const pods = [podOf({ phase }), podOf({ phase: 'Pending' })];
+    assert.equal((await reported({ pods, warnings: ['no volume'] })).message, 'no volume');
+  }
+});
+
 test('the Kubernetes warning is reported for an archiver that does not start', async () => {
   const secret = 'MountVolume.SetUp failed for volume "encryption": secret "typo" not found';
   const { message, asked } = await reported({ pods: [podOf({ phase: 'Pending' })], warnings: [secret] });

@@ -5,7 +5,7 @@ import { labels, logArchiver } from '../../api/names.ts';
 import type { RaftCluster } from '../../api/types.ts';
 import { type Deployment, type Pod, podKind } from '../../kube/kinds.ts';
 import type { Cache, KubeApi } from '../../kube/types.ts';
-import { readAuxiliaryPod, whyNotReady } from '../../observe/jobs/auxiliary-pod.ts';
+import { isActivePod, readAuxiliaryPod, whyNotReady } from '../../observe/jobs/auxiliary-pod.ts';
 import { findDeploymentRefusal } from '../../observe/pods/pod-causes.ts';
 import type { WarningsOf } from '../../observe/pods/warning-events.ts';
 import { archiverPort } from '../../resources/log-archiver.ts';
@@ -32,8 +32,7 @@ export async function logArchiveStatus(
   const name = logArchiver(metadata.name);
   const labelSelector = `${labels.instance}=${metadata.name},${labels.task}=archive-log`;
   const pods = (await api.list(podKind, { namespace, labelSelector })).items;
-  // Skip terminating pods: a pod on a dead node stays terminating long after it was replaced.
-  const pod = pods.find(({ metadata: { deletionTimestamp } }) => deletionTimestamp === undefined);
+  const pod = pods.find(isActivePod);
   const health = pod === undefined ? null : await healthOf(pod, fetch);
   if ((deployments.get(namespace, name)?.status?.availableReplicas ?? 0) > 0) return stateWhileReady(health?.timeline);
   if (pod === undefined) {

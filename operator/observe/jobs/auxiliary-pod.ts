@@ -8,7 +8,8 @@ import { type ContainerStatus, findContainer, readReport } from '../pods/command
 /** The kind describes the command, because a sidecar can keep the pod running after it. */
 export type AuxiliaryPod = (
   | {
-      readonly kind: 'Pending' | 'Running' /** The previous attempt, if the kubelet has restarted the command. */;
+      readonly kind: 'Pending' | 'Running';
+      /** The previous attempt, if the kubelet has restarted the command. */
       readonly exit: Exit | null;
     }
   | { readonly kind: 'Done' | 'Failed'; readonly exit: Exit }
@@ -47,6 +48,14 @@ export function readAuxiliaryPod(pod: Pod, task: AuxiliaryTask, name: string = c
     return { ...common, kind: terminated.exitCode === 0 ? 'Done' : 'Failed', exit: exitOf(terminated, task) };
   const exit = lastState?.terminated === undefined ? null : exitOf(lastState.terminated, task);
   return { ...common, kind: running === undefined ? 'Pending' : 'Running', exit };
+}
+
+/**
+ * Whether a Deployment's pod still counts as one of its replicas. Kubernetes keeps the others beside their successor: a
+ * pod that was evicted or shut down with its node, and a terminating pod on a dead node.
+ */
+export function isActivePod({ metadata, status }: Pod): boolean {
+  return metadata?.deletionTimestamp === undefined && status?.phase !== 'Failed' && status?.phase !== 'Succeeded';
 }
 
 export function hasExited({ kind }: AuxiliaryPod): boolean {

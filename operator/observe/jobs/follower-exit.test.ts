@@ -5,14 +5,16 @@ import type { KubeApi } from '../../kube/types.ts';
 import { settledOf } from '../testing/healthy.ts';
 import { readFollowerExit } from './follower-exit.ts';
 
-function podOf(kind: string, states: object) {
+function podOf(kind: string, states: object, phase = 'Running') {
   const ownerReferences = [{ kind, controller: true }];
-  return { metadata: { ownerReferences }, status: { containerStatuses: [{ name: commandContainer, ...states }] } };
+  const containerStatuses = [{ name: commandContainer, ...states }];
+  return { metadata: { ownerReferences }, status: { phase, containerStatuses } };
 }
 
-test("the follower's exit is read after its restart too, and is not confused with that of a Job", async () => {
+test("the follower's exit is read after its restart too, and is not confused with that of a Job or an evicted pod", async () => {
   const items = [
     podOf('Job', { state: { terminated: { exitCode: 1, finishedAt: '2027-01-02T00:00:00Z' } } }),
+    podOf('ReplicaSet', { state: { terminated: { exitCode: 0, finishedAt: '2027-01-03T00:00:00Z' } } }, 'Failed'),
     podOf('ReplicaSet', {
       state: { running: {} },
       lastState: { terminated: { exitCode: 0, finishedAt: '2027-01-01T00:00:00Z' } },

@@ -5,7 +5,7 @@ import { controllerOf } from '../../kube/controller-of.ts';
 import { podKind } from '../../kube/kinds.ts';
 import type { KubeApi } from '../../kube/types.ts';
 import type { FollowerExit } from '../types.ts';
-import { readAuxiliaryPod } from './auxiliary-pod.ts';
+import { isActivePod, readAuxiliaryPod } from './auxiliary-pod.ts';
 
 export async function readFollowerExit(
   { metadata, status }: RaftCluster,
@@ -21,7 +21,7 @@ export async function readFollowerExit(
       // The pods of the Job that marks the source have the same labels.
       .filter((pod) => controllerOf(pod.metadata)?.kind === 'ReplicaSet')
       // A follower that is stopped before it has seen the promotion also exits with 0.
-      .filter((pod) => pod.metadata.deletionTimestamp === undefined)
+      .filter(isActivePod)
       .flatMap((pod) => readAuxiliaryPod(pod, 'follower').exit ?? [])
       .map(({ finishedAtMs, code }) => ({ atMs: finishedAtMs, hasSucceeded: code === 0 }))
       .toSorted((a, b) => b.atMs - a.atMs)[0]
