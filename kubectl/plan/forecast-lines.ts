@@ -1,3 +1,4 @@
+/** Formats a forecast (the operator's predicted actions) as numbered steps followed by the outcome. */
 import { describeStep, traitsOf } from '../../operator/plan/action-table.ts';
 import type { Forecast, Step } from './forecast.ts';
 

@@ -133,8 +133,8 @@ function rested(pod: PodView, { nowMs }: Observed): PodView {
  */
 function wokenConfiguration({ cluster }: Observed, instances: readonly ObservedInstance[]): ApiCluster | null {
   const { hasFormed, hibernation, clusterID, members = [] } = cluster.status;
-  const isBack = instances.some(({ pod }) => pod !== null) && instances.every(({ report }) => report === null);
-  if (hasFormed !== true || hibernation === undefined || clusterID === undefined || !isBack) return null;
+  const isStarting = instances.some(({ pod }) => pod !== null) && instances.every(({ report }) => report === null);
+  if (hasFormed !== true || hibernation === undefined || clusterID === undefined || !isStarting) return null;
   const known = members.flatMap(({ name, memberID, incarnation, role }): ApiMember[] => {
     const instance = instances.find((one) => one.name === name);
     if (instance === undefined || memberID === undefined || incarnation === undefined || role === 'None') return [];

@@ -32,7 +32,7 @@ export async function* requestRestore(
       { uid },
     );
   await annotate(annotation);
-  for (let unanswered = 0; unanswered < MAX_FAILED_POLLS;) {
+  for (let unacknowledged = 0; unacknowledged < MAX_FAILED_POLLS;) {
     await pause();
     const object = await api.get(raftClusterKind, { namespace, name }).catch((error: unknown) => {
       if (!isTransient(error)) throw error;
@@ -42,7 +42,7 @@ export async function* requestRestore(
     if (object?.metadata.uid !== uid) throw new UserError(`RaftCluster ${name} was deleted`);
     const restore = object.status?.restore;
     if (restore?.request === requestDigest(annotation)) yield [restore, readCluster(object)];
-    else if (object.metadata.annotations?.[annotations.restore] === annotation) unanswered++;
+    else if (object.metadata.annotations?.[annotations.restore] === annotation) unacknowledged++;
     else
       throw new UserError(`the annotation ${annotations.restore} was removed or replaced before the restore finished`);
   }

@@ -25,7 +25,7 @@ import { memberTable, memberViews, outsideViews } from './member-table.ts';
  * An observation after several reconciliations, either of a rollout whose last pod cannot pull its image or of a
  * healthy cluster.
  */
-function seen(isImageThere: boolean): Observed {
+function seen(isImageAvailable: boolean): Observed {
   const [leader, follower, last] = ledInstances() as [ObservedInstance, ObservedInstance, ObservedInstance];
   const starting = {
     isReady: false,
@@ -34,10 +34,10 @@ function seen(isImageThere: boolean): Observed {
     templateHash: 'next',
   } as const;
   const broken = { ...last.pod!, ...starting };
-  const instances = isImageThere
+  const instances = isImageAvailable
     ? [leader, follower, last]
     : [leader, follower, { ...last, pod: broken, report: null }];
-  const hash = isImageThere ? 'now' : 'next';
+  const hash = isImageAvailable ? 'now' : 'next';
   const { sets, ...settled } = settledOf({}, {}, { instances, templateHashes: { Voters: hash, Readers: hash } });
   let observed: Observed = { ...settled, sets: { ...sets, Voters: { ...sets.Voters!, templateHash: hash } } };
   for (const minutes of [0, 1, 4]) {

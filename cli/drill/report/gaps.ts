@@ -23,7 +23,7 @@ const REPORTED_GAP_MS = 50;
 const SIGNIFICANT_GAP_MS = 250;
 /** An ongoing gap is reported after this long, and again whenever its length doubles. */
 const LASTING_GAP_MS = 1_000;
-/** How often to call `look`. */
+/** How often to call `poll`. */
 export const POLL_INTERVAL_MS = 20;
 const REPORTED_STALL_MS = 50;
 /** Only the longest gaps are kept, because a slow disk causes thousands per hour. */
@@ -47,7 +47,7 @@ export class Gaps {
   #kept: Gap[] = [];
   /** When the previous gap ended. NaN before the first write, whose latency does not count as a gap. */
   #endedMs = Number.NaN;
-  #lookedMs = Number.NaN;
+  #polledMs = Number.NaN;
   #stalledMs = 0;
   #reportAfterMs = LASTING_GAP_MS;
   #reportedErrors = 0;
@@ -63,9 +63,9 @@ export class Gaps {
    * @param nowMs the monotonic time, here and in the methods below
    */
   poll(nowMs: number): void {
-    const lateMs = nowMs - this.#lookedMs - POLL_INTERVAL_MS;
+    const lateMs = nowMs - this.#polledMs - POLL_INTERVAL_MS;
     if (lateMs >= REPORTED_STALL_MS) this.#stalledMs += Math.min(lateMs, nowMs - this.#endedMs);
-    this.#lookedMs = nowMs;
+    this.#polledMs = nowMs;
   }
 
   noteError(message: string): void {
@@ -91,7 +91,7 @@ export class Gaps {
    * @returns the gap that ends now, if it is long enough to report
    */
   end(nowMs: number, timeMs: number): Gap | null {
-    // After a stall, a response may be processed before the timer fires. Call `look` here, so that the stall counts
+    // After a stall, a response may be processed before the timer fires. Call `poll` here, so that the stall counts
     // toward this gap.
     this.poll(nowMs);
     const gap = this.#until(nowMs, timeMs);

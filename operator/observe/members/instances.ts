@@ -1,6 +1,6 @@
 /**
- * Derives the instances of one RaftCluster from its pods, volumes and StatefulSets. An instance is one StatefulSet ordinal with
- * its pod and volume. Pure.
+ * Derives the instances of one RaftCluster from its pods, volumes and StatefulSets. An instance is one StatefulSet
+ * ordinal with its pod and volume. Pure.
  */
 import {
   type AddressedCluster,

@@ -29,7 +29,7 @@ export function follower(cluster: RaftCluster, { image }: Pick<DesiredState, 'im
   // Do not allow a switchover until the status records the source. A switchover from a small source takes under a
   // second, so it could finish before the operator sees that the cluster is a standby. The operator would then never
   // record the switchover.
-  const isWrittenDown = cluster.status.follow !== undefined;
+  const isRecorded = cluster.status.follow !== undefined;
   const members = memberParts(cluster, undefined);
   const secrets = [
     ...(secretName === undefined ? [] : [{ name: 'quorate-source', mountPath: paths.source, secretName }]),
@@ -47,7 +47,7 @@ export function follower(cluster: RaftCluster, { image }: Pick<DesiredState, 'im
   const spec = commandPod(cluster, image, {
     task: 'follower',
     args: [
-      ...['follow', endpoints.join(','), ...(isWrittenDown ? MODES[mode] : [])],
+      ...['follow', endpoints.join(','), ...(isRecorded ? MODES[mode] : [])],
       ...(secretName === undefined ? [] : [`--source-credentials=${paths.source}`]),
       ...(root === undefined ? [] : ['--source-user=root', `--source-password-file=${paths.sourceRoot}/password`]),
     ],
