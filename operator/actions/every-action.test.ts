@@ -62,16 +62,16 @@ const withoutFinalizer = patchCluster({ finalizers: ['other/finalizer', foregrou
 
 const cases: { readonly [Kind in ExternalAction['kind']]: readonly Case<Extract<ExternalAction, { kind: Kind }>>[] } = {
   Bootstrap: [bootstrap, verifiedRestore].map((record) => ({
-    action: { kind: 'Bootstrap', record, instances: ['db-0', 'db-1'] },
+    action: { kind: 'Bootstrap', record, slots: ['db-0', 'db-1'] },
     calls: ['db-0', 'db-1'].map((name) => ['bootstrap', name, record]),
   })),
   AddLearner: [
     {
-      action: { kind: 'AddLearner', instance: 'db-3', peerAddress: 'a:1', incarnation: 'new', expectedConfigIndex: 9 },
+      action: { kind: 'AddLearner', slot: 'db-3', peerAddress: 'a:1', incarnation: 'new', expectedConfigIndex: 9 },
       calls: [['addMember', leaderFirst, { name: 'db-3', peer_address: 'a:1', incarnation: 'new', ...expected }]],
     },
   ],
-  Join: [{ action: { kind: 'Join', instance: 'db-3', record: join }, calls: [['join', 'db-3', join]] }],
+  Join: [{ action: { kind: 'Join', slot: 'db-3', record: join }, calls: [['join', 'db-3', join]] }],
   Promote: [
     {
       action: { kind: 'Promote', memberId: 4, name: 'db-3', expectedConfigIndex: 9 },
@@ -118,12 +118,12 @@ const cases: { readonly [Kind in ExternalAction['kind']]: readonly Case<Extract<
   ],
   RecoverQuorum: [
     {
-      action: { kind: 'RecoverQuorum', instance: 'db-2', clusterId: 'c2', nonce: 'n' },
+      action: { kind: 'RecoverQuorum', slot: 'db-2', clusterId: 'c2', nonce: 'n' },
       calls: [['recover', 'db-2', { cluster_id: 'c2', nonce: 'n' }]],
     },
   ],
-  LetStop: [{ action: { kind: 'LetStop', instances: ['db-2'] }, calls: [['stopTogether', 'db-2']] }],
-  LeaveServices: [{ action: { kind: 'LeaveServices', instance: 'db-2' }, calls: [['leaveServices', 'db-2']] }],
+  LetStop: [{ action: { kind: 'LetStop', slots: ['db-2'] }, calls: [['stopTogether', 'db-2']] }],
+  LeaveServices: [{ action: { kind: 'LeaveServices', slot: 'db-2' }, calls: [['leaveServices', 'db-2']] }],
   MarkVolume: [
     {
       action: { ...mark, clusterId, memberId: 4, restoredFrom: 'backup' },

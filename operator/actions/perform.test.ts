@@ -53,7 +53,7 @@ test('an eviction refused by a PodDisruptionBudget is reported as refused', asyn
 for (const [what, action] of [
   ['are stopped', { kind: 'ScaleSet', set: 'Voters', replicas: 0, start: 0, resourceVersion: '4' }],
   ['go with their RaftCluster', { kind: 'RemoveFinalizer', toProtect: [], podsStay: false }],
-  ['go with their namespace', { kind: 'LetStop', instances: ['db-0', 'db-1', 'db-2'] }],
+  ['go with their namespace', { kind: 'LetStop', slots: ['db-0', 'db-1', 'db-2'] }],
 ] as const) {
   test(`members that ${what} are notified first, and an unresponsive one does not block the action`, async () => {
     const { api, calls, run } = setUp(
@@ -169,7 +169,7 @@ test('all initial members get the same bootstrap record, and an unreachable one 
       if (name === 'db-1') throw new QuorateError('unreachable', 'db-1 is away');
     },
   });
-  await assert.rejects(run({ kind: 'Bootstrap', record, instances: ['db-0', 'db-1', 'db-2'] }), /db-1 is away/);
+  await assert.rejects(run({ kind: 'Bootstrap', record, slots: ['db-0', 'db-1', 'db-2'] }), /db-1 is away/);
   assert.deepEqual(
     calls.map(([, name, sent]) => [name, sent]),
     [
@@ -190,7 +190,7 @@ test('the first initial member reports the snapshot checksum, which is sent to t
     },
   });
   const record = { cluster_id: clusterId, founders: [], snapshot_path: '/restore/snapshot' };
-  assert.deepEqual(await run({ kind: 'Bootstrap', record, instances: ['db-0', 'db-1', 'db-2'] }), { kind: 'Done' });
+  assert.deepEqual(await run({ kind: 'Bootstrap', record, slots: ['db-0', 'db-1', 'db-2'] }), { kind: 'Done' });
   assert.deepEqual(reported, [
     ['db-0', undefined],
     ['db-1', 'ab'],

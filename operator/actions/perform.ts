@@ -66,7 +66,7 @@ async function attempt(
     case 'AddLearner':
       deadline.check('add a member');
       await members.addMember(reachableMembers(observed), {
-        name: action.instance,
+        name: action.slot,
         peer_address: action.peerAddress,
         incarnation: action.incarnation,
         expected_config_index: action.expectedConfigIndex,
@@ -74,7 +74,7 @@ async function attempt(
       return;
     case 'Join':
       deadline.check('tell a member to join');
-      await members.join(action.instance, action.record);
+      await members.join(action.slot, action.record);
       return;
     case 'Promote':
       deadline.check('promote a member');
@@ -143,16 +143,16 @@ async function attempt(
     }
     case 'RecoverQuorum':
       deadline.check('recover the quorum');
-      await members.recover(action.instance, { cluster_id: action.clusterId, nonce: action.nonce });
+      await members.recover(action.slot, { cluster_id: action.clusterId, nonce: action.nonce });
       return;
     case 'DisposeVolume':
       return disposeVolume(action, observed, context);
     case 'LetStop':
-      await announceStop(action.instances, context);
+      await announceStop(action.slots, context);
       return;
     case 'LeaveServices':
       deadline.check('remove a member from the Services');
-      await members.leaveServices(action.instance);
+      await members.leaveServices(action.slot);
       return;
     case 'AddFinalizer':
       return setFinalizers(observed, context, (present) => [...present.filter(isOther), finalizer]);
@@ -236,7 +236,7 @@ async function bootstrap(
     deadline.check('bootstrap the cluster');
     return members.bootstrap(instance, record);
   };
-  let { record, instances } = action;
+  let { record, slots: instances } = action;
   const [first] = instances;
   if (first !== undefined && record.snapshot_path !== undefined && record.snapshot_sha256 === undefined) {
     record = await sendRecord(first, record);

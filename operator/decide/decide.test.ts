@@ -230,7 +230,7 @@ test('a healthy member leaves the Services before its removal', () => {
   const spy: Decide = (view) => {
     const decision = decide(view);
     const { action } = decision;
-    if (action?.kind === 'LeaveServices') kinds.push(`${action.instance} leaves`);
+    if (action?.kind === 'LeaveServices') kinds.push(`${action.slot} leaves`);
     if (action?.kind === 'RemoveMember') kinds.push(`${action.name} is removed`);
     return decision;
   };

@@ -150,7 +150,7 @@ test('a promotion drops no voter, and a member that must stay does not leave the
   const setVoters = (voters: number[]): Action => ({ kind: 'SetVoters', voters, expectedConfigIndex: 9 });
   assert.equal(verdict(cluster(3), setVoters([1, 2, 3, 4])), 'allowed');
   assert.notEqual(verdict(cluster(3), setVoters([1, 2, 4])), 'allowed');
-  assert.notEqual(verdict(cluster(3), { kind: 'LeaveServices', instance: 'db-2' }), 'allowed');
+  assert.notEqual(verdict(cluster(3), { kind: 'LeaveServices', slot: 'db-2' }), 'allowed');
 });
 
 test('a quorum recovery is refused at every step but the one after the acknowledgment', () => {
@@ -158,7 +158,7 @@ test('a quorum recovery is refused at every step but the one after the acknowled
     const status = step === undefined ? {} : ({ quorumRecovery: { step } } as RaftClusterStatus);
     return verdict(cluster(3, {}, {}, status), {
       kind: 'RecoverQuorum',
-      instance: 'db-0',
+      slot: 'db-0',
       clusterId: 'bb',
       nonce: 'n',
     });

@@ -34,7 +34,7 @@ export function checkSafety(view: ClusterView, action: Action): string | null {
     case 'RemoveMember':
       return removalRefusal(view, action.name);
     case 'LeaveServices':
-      return removalRefusal(view, action.instance);
+      return removalRefusal(view, action.slot);
     case 'SetVoters':
       return view.voters.every(({ id }) => action.voters.includes(id)) ? null : 'a promotion must keep all voters';
     case 'DeleteVolume':

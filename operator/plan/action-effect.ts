@@ -57,12 +57,12 @@ export function effectOf(action: Action, cluster: Pick<RaftCluster['metadata'], 
     case 'RemoveFinalizer':
       return { kind: 'ClusterGone' };
     case 'Bootstrap': {
-      const { record, instances } = action;
+      const { record, slots: instances } = action;
       const members = record.founders.map((initialMember): ApiMember => ({ ...initialMember, role: 'Voter' }));
       return { kind: 'Formed', record, members, instances };
     }
     case 'AddLearner': {
-      const { instance: name, peerAddress: peer_address, incarnation } = action;
+      const { slot: name, peerAddress: peer_address, incarnation } = action;
       const after = (members: readonly ApiMember[], id: number): readonly ApiMember[] => [
         ...members,
         { id, name, peer_address, incarnation, role: 'Learner' },
@@ -70,7 +70,7 @@ export function effectOf(action: Action, cluster: Pick<RaftCluster['metadata'], 
       return { kind: 'MembersChanged', after };
     }
     case 'Join':
-      return { kind: 'Joined', instance: action.instance, record: action.record };
+      return { kind: 'Joined', instance: action.slot, record: action.record };
     case 'Promote':
       return votesGiven([action.memberId]);
     case 'SetVoters':
@@ -82,7 +82,7 @@ export function effectOf(action: Action, cluster: Pick<RaftCluster['metadata'], 
     case 'SetAuthentication':
       return { kind: 'AuthenticationSet', isEnabled: action.isEnabled };
     case 'RecoverQuorum':
-      return { kind: 'QuorumRecovered', instance: action.instance, clusterId: action.clusterId };
+      return { kind: 'QuorumRecovered', instance: action.slot, clusterId: action.clusterId };
     case 'MarkVolume': {
       const { incarnation, clusterId, memberId, restoredFrom } = action;
       const home = `${cluster.namespace}/${cluster.name}`;
@@ -123,7 +123,7 @@ export function effectOf(action: Action, cluster: Pick<RaftCluster['metadata'], 
     case 'DeletePod':
       return { kind: 'PodStopped', name: action.pod.name };
     case 'LeaveServices':
-      return { kind: 'LeftServices', name: action.instance };
+      return { kind: 'LeftServices', name: action.slot };
     case 'SetFence':
     case 'DeleteSet':
     case 'RaiseRevision':

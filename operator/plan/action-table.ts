@@ -86,26 +86,26 @@ const table: { readonly [K in Kind]: Row<K> } = {
   // The membership
   Bootstrap: {
     ...ORDINARY,
-    step: ({ instances }) => `bootstrap the cluster with ${instances.join(', ')}`,
-    event: ({ record, instances }) =>
+    step: ({ slots }) => `bootstrap the cluster with ${slots.join(', ')}`,
+    event: ({ record, slots }) =>
       describe(
         'FoundersTold',
         'bootstrap',
         'Requested the bootstrap of',
-        `cluster ${record.cluster_id} on ${instances.join(', ')}`,
+        `cluster ${record.cluster_id} on ${slots.join(', ')}`,
       ),
   },
   AddLearner: {
     ...ORDINARY,
-    step: ({ instance }) => `add ${instance} as a learner`,
-    event: ({ instance }) => describe('MemberAdded', 'add', 'Added', `${instance} as a learner`),
+    step: ({ slot }) => `add ${slot} as a learner`,
+    event: ({ slot }) => describe('MemberAdded', 'add', 'Added', `${slot} as a learner`),
   },
   Join: {
     ...ORDINARY,
     isSelfExplanatory: true,
-    step: ({ instance }) => `tell ${instance} to join the cluster`,
-    event: ({ instance, record }) =>
-      describe('MemberJoining', 'tell', 'Told', `${instance} to join as member ${record.member_id}`),
+    step: ({ slot }) => `tell ${slot} to join the cluster`,
+    event: ({ slot, record }) =>
+      describe('MemberJoining', 'tell', 'Told', `${slot} to join as member ${record.member_id}`),
   },
   Promote: {
     ...ORDINARY,
@@ -130,9 +130,8 @@ const table: { readonly [K in Kind]: Row<K> } = {
   },
   LeaveServices: {
     ...ORDINARY,
-    step: ({ instance }) => `remove ${instance} from the Services`,
-    event: ({ instance }, { why }) =>
-      describe('LeavingServices', 'remove', 'Removed', `${instance} from the Services`, why),
+    step: ({ slot }) => `remove ${slot} from the Services`,
+    event: ({ slot }, { why }) => describe('LeavingServices', 'remove', 'Removed', `${slot} from the Services`, why),
   },
   RemoveMember: {
     ...DISRUPTIVE,
@@ -142,14 +141,14 @@ const table: { readonly [K in Kind]: Row<K> } = {
   },
   RecoverQuorum: {
     ...DISRUPTIVE,
-    step: ({ instance }) => `recover quorum from ${instance} alone`,
-    event: ({ instance, clusterId }) =>
+    step: ({ slot }) => `recover quorum from ${slot} alone`,
+    event: ({ slot, clusterId }) =>
       warning(
         describe(
           'QuorumRecovered',
           'make',
           'Made',
-          `${instance} the only voter of the new cluster ${clusterId}`,
+          `${slot} the only voter of the new cluster ${clusterId}`,
           'writes that only the lost members had are lost',
         ),
       ),
@@ -223,9 +222,9 @@ const table: { readonly [K in Kind]: Row<K> } = {
   },
   LetStop: {
     ...ORDINARY,
-    step: ({ instances }) => `tell ${instances.join(', ')} to stop without waiting for quorum`,
-    event: ({ instances }) =>
-      describe('MembersLetGo', 'tell', 'Told', `${instances.join(', ')} to stop without waiting for quorum`),
+    step: ({ slots }) => `tell ${slots.join(', ')} to stop without waiting for quorum`,
+    event: ({ slots }) =>
+      describe('MembersLetGo', 'tell', 'Told', `${slots.join(', ')} to stop without waiting for quorum`),
   },
 
   // Volumes

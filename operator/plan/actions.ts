@@ -8,7 +8,8 @@ import type { RaftClusterStatus } from '../api/types.ts';
  * Every action carries a precondition that makes a late or duplicate attempt fail: the UID and resourceVersion for
  * Kubernetes objects, the expected config index for membership changes, and the whole bootstrap record for bootstrap.
  *
- * An `instance` is the name of a member's pod. An `incarnation` is the unique ID of a member's data directory.
+ * A `slot` is the name of an instance. An `incarnation` is the unique ID of a member's data directory.
+ * `kubectl quorate plan -o json` prints the actions, so the names of their fields must not change.
  */
 export type Action =
   /**
@@ -16,16 +17,16 @@ export type Action =
    * undefined field is removed.
    */
   | { readonly kind: 'Record'; readonly status: Partial<RaftClusterStatus>; readonly event: ActionEvent }
-  | { readonly kind: 'Bootstrap'; readonly record: ApiBootstrap; readonly instances: readonly string[] }
+  | { readonly kind: 'Bootstrap'; readonly record: ApiBootstrap; readonly slots: readonly string[] }
   | {
       readonly kind: 'AddLearner';
-      readonly instance: string;
+      readonly slot: string;
       readonly peerAddress: string;
       readonly incarnation: string;
       readonly expectedConfigIndex: number;
     }
-  /** Tells the new member in the pod named `instance` which cluster to join. */
-  | { readonly kind: 'Join'; readonly instance: string; readonly record: ApiJoin }
+  /** Tells the new member in the pod named `slot` which cluster to join. */
+  | { readonly kind: 'Join'; readonly slot: string; readonly record: ApiJoin }
   | { readonly kind: 'Promote'; readonly memberId: number; readonly name: string; readonly expectedConfigIndex: number }
   /** Makes exactly these members the voters, in one joint change. */
   | { readonly kind: 'SetVoters'; readonly voters: readonly number[]; readonly expectedConfigIndex: number }
@@ -90,16 +91,16 @@ export type Action =
   | { readonly kind: 'EvictPod'; readonly pod: PodRef }
   /** Deletes a pod. Unless `isForced` is set, Kubernetes waits for a node that still runs it. */
   | { readonly kind: 'DeletePod'; readonly pod: PodRef; readonly isForced?: true }
-  | { readonly kind: 'RecoverQuorum'; readonly instance: string; readonly clusterId: string; readonly nonce: string }
+  | { readonly kind: 'RecoverQuorum'; readonly slot: string; readonly clusterId: string; readonly nonce: string }
   /**
    * Deletes a volume without consulting the members. Either it never held member data, a restore replaces its
    * cluster, or the whole RaftCluster is being deleted under the Delete policy.
    */
   | { readonly kind: 'DisposeVolume'; readonly volume: VolumeRef; readonly ownerUid: string }
   /** Tells members not to wait for each other on shutdown, because all of them are about to be stopped externally. */
-  | { readonly kind: 'LetStop'; readonly instances: readonly string[] }
+  | { readonly kind: 'LetStop'; readonly slots: readonly string[] }
   /** Takes a member out of the Services before its removal, so that no client is routed to it. */
-  | { readonly kind: 'LeaveServices'; readonly instance: string }
+  | { readonly kind: 'LeaveServices'; readonly slot: string }
   /** Adds the finalizer. This is the first action, before there is anything to clean up. */
   | { readonly kind: 'AddFinalizer' }
   /** Annotates the RaftCluster as bootstrapped, so that the operator recognizes a restored copy of it. */

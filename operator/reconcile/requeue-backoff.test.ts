@@ -23,6 +23,6 @@ test('a persistently stale view counts as a failure until a reconciliation compl
 
 test('a drain is renewed without a backoff', () => {
   const backoff = new RequeueBackoff();
-  const delaysMs = Array.from({ length: 10 }, () => backoff.afterAction({ kind: 'LeaveServices', instance: 'db-3' }));
+  const delaysMs = Array.from({ length: 10 }, () => backoff.afterAction({ kind: 'LeaveServices', slot: 'db-3' }));
   assert.equal(Math.max(...delaysMs), 1000);
 });

@@ -126,7 +126,7 @@ export const bugs: readonly Bug[] = [
           ? {
               kind: 'Bootstrap',
               record: { ...action.status.founding, cluster_id: '1' } as never,
-              instances: observed.instances.map(({ name }) => name),
+              slots: observed.instances.map(({ name }) => name),
             }
           : action,
       ),

@@ -34,12 +34,12 @@ export function violationsOf(action: Action, world: World): string[] {
       return secondCluster(world, action);
     case 'AddLearner':
       return byMembers(world, action.expectedConfigIndex, (raft) =>
-        raft.members.some(({ name }) => name === action.instance)
-          ? [`${action.instance} is added although a member has that name`]
-          : [...tooManyLearners(world, raft, action.instance), ...badSource(world)],
+        raft.members.some(({ name }) => name === action.slot)
+          ? [`${action.slot} is added although a member has that name`]
+          : [...tooManyLearners(world, raft, action.slot), ...badSource(world)],
       );
     case 'Join': {
-      const { instance, record } = action;
+      const { slot: instance, record } = action;
       const directory = directoryOf(world, instance);
       if (directory === null || directory.incarnation !== record.incarnation)
         return [`${instance} is told to join with the record of another incarnation`];
@@ -134,7 +134,7 @@ function earlySwitchover({ rafts, status }: World, { follow }: Partial<World['st
     : [];
 }
 
-function secondCluster(world: World, { record, instances }: Extract<Action, { kind: 'Bootstrap' }>): string[] {
+function secondCluster(world: World, { record, slots: instances }: Extract<Action, { kind: 'Bootstrap' }>): string[] {
   const problems =
     JSON.stringify(world.status.founding) === JSON.stringify(record)
       ? []
@@ -193,11 +193,11 @@ function lostOrdinals(world: World, { set, replicas, start }: Extract<Action, { 
 }
 
 function badRecovery(world: World, action: Extract<Action, { kind: 'RecoverQuorum' }>): string[] {
-  const directory = directoryOf(world, action.instance);
-  if (directory === null || directory.grant === null || !runs(world, action.instance))
-    return [`${action.instance} has no data to recover from`];
+  const directory = directoryOf(world, action.slot);
+  if (directory === null || directory.grant === null || !runs(world, action.slot))
+    return [`${action.slot} has no data to recover from`];
   if (clusterIdOf(directory) === action.clusterId) return [];
-  const running = Object.keys(world.pods).filter((name) => name !== action.instance);
+  const running = Object.keys(world.pods).filter((name) => name !== action.slot);
   return [
     ...(world.spec.quorumRecovery.acknowledge === action.nonce
       ? []
@@ -205,7 +205,7 @@ function badRecovery(world: World, action: Extract<Action, { kind: 'RecoverQuoru
     ...(world.status.clusterID === action.clusterId
       ? []
       : ['a new cluster ID is used before it is saved in the status']),
-    ...(running.length === 0 ? [] : [`${running.join(', ')} may still run while ${action.instance} continues alone`]),
+    ...(running.length === 0 ? [] : [`${running.join(', ')} may still run while ${action.slot} continues alone`]),
   ];
 }
 

@@ -71,7 +71,7 @@ const unreachable: Partial<ObservedInstance> = { report: { kind: 'Unreachable', 
 
 test('the first initial member reads the snapshot before the others', () => {
   const { action } = decide(viewOf(forming([emptyInstance(2), emptyInstance(0), emptyInstance(1)], before)));
-  assert.deepEqual(action, { kind: 'Bootstrap', record: founding, instances: ['db-0', 'db-1', 'db-2'] });
+  assert.deepEqual(action, { kind: 'Bootstrap', record: founding, slots: ['db-0', 'db-1', 'db-2'] });
 });
 
 test('no other member reads the snapshot while the first is unavailable', () => {
@@ -89,7 +89,7 @@ test('the next initial member reads the snapshot only if the first is known to h
   for (const unknown of [[], [{ ...emptyInstance(0), ...unreachable, volume: unmarked }]])
     assert.notEqual(decideWith(...unknown).action?.kind, 'Bootstrap');
   const wiped = { ...emptyInstance(0), ...unreachable, volume: { ...unmarked, incarnation: 'another' } };
-  assert.deepEqual(decideWith(wiped).action, { kind: 'Bootstrap', record: founding, instances: ['db-1', 'db-2'] });
+  assert.deepEqual(decideWith(wiped).action, { kind: 'Bootstrap', record: founding, slots: ['db-1', 'db-2'] });
 });
 
 test('late initial members must read the same snapshot, and keep their pods until they do', () => {
@@ -97,7 +97,7 @@ test('late initial members must read the same snapshot, and keep their pods unti
   const { action } = decide(
     viewOf(forming([acceptedInstance(0), acceptedInstance(1), emptyInstance(2, 'before')], status)),
   );
-  assert.deepEqual(action, { kind: 'Bootstrap', record: read, instances: ['db-2'] });
+  assert.deepEqual(action, { kind: 'Bootstrap', record: read, slots: ['db-2'] });
   const silent = [0, 1].map((ordinal) => ({ ...acceptedInstance(ordinal), ...unreachable }));
   const withoutChecksum = decide(viewOf(forming([...silent, emptyInstance(2, 'before')], status)));
   assert.notEqual(withoutChecksum.action?.kind, 'Bootstrap');
@@ -151,7 +151,7 @@ test('a recreated RaftCluster sends the bootstrap record to an initial member th
   const reported = instanceOf(0, { report: { kind: 'Responded', status: reportedStatusOf(0, { founding: record }) } });
   const instances = [reported, instanceOf(1), { ...emptyInstance(2), volume: volumeOf(2) }];
   const { action } = decide(viewOf(settledOf({}, {}, { instances })));
-  assert.deepEqual(action, { kind: 'Bootstrap', record, instances: ['db-2'] });
+  assert.deepEqual(action, { kind: 'Bootstrap', record, slots: ['db-2'] });
 });
 
 test('a cluster that will follow another is bootstrapped as a standby', () => {

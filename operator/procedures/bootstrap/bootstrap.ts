@@ -219,7 +219,7 @@ function describeInitialMember(instance: Instance | null, name: string): string 
 
 function bootstrap(record: ApiBootstrap, founders: readonly ApiInitialMember[], reason: string): Outcome {
   const instances = founders.map(({ name }) => name);
-  return action({ kind: 'Bootstrap', record, instances }, instances.join(', '), reason);
+  return action({ kind: 'Bootstrap', record, slots: instances }, instances.join(', '), reason);
 }
 
 /** The record depends only on the initial members, so every operator process computes the same one. */

@@ -29,7 +29,7 @@ test('in a terminating namespace the members are told not to wait for each other
     pod: { ...podOf(instance.ordinal), deletionDueMs: 60_000 },
   }));
   const { action, desired } = decide(viewOf({ ...going, instances }));
-  assert.deepEqual(action, { kind: 'LetStop', instances: ['db-0', 'db-1', 'db-2'] });
+  assert.deepEqual(action, { kind: 'LetStop', slots: ['db-0', 'db-1', 'db-2'] });
   assert.equal(desired.mayApply, false);
   const silent = instances.map((instance) => ({ ...instance, report: null }));
   assert.equal(decide(viewOf({ ...going, instances: silent })).action, null);

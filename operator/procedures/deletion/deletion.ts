@@ -70,7 +70,7 @@ function announceStop({ observed }: ClusterView): Outcome | null {
     .map(({ name }) => name);
   if (instances.length === 0) return null;
   return action(
-    { kind: 'LetStop', instances },
+    { kind: 'LetStop', slots: instances },
     instances.join(', '),
     'the namespace is being deleted, including all members',
   );

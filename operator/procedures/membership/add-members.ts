@@ -45,7 +45,7 @@ function addFirst(view: ConfiguredView, instances: readonly Instance[]): Outcome
   if (next !== undefined && next.incarnation !== null) {
     const { name, peerAddress, incarnation } = next;
     return action(
-      { kind: 'AddLearner', instance: name, peerAddress, incarnation, expectedConfigIndex: configuration.config_index },
+      { kind: 'AddLearner', slot: name, peerAddress, incarnation, expectedConfigIndex: configuration.config_index },
       name,
       'the pod is empty and the spec requires another member',
     );

@@ -33,11 +33,7 @@ function requestJoin(view: ConfiguredView, instance: Instance): Outcome {
       .filter(({ id }) => id !== member.id)
       .map(({ id, peer_address, incarnation }) => ({ id, peer_address, incarnation })),
   };
-  return action(
-    { kind: 'Join', instance: instance.name, record },
-    instance.name,
-    `it was added as member ${member.id}`,
-  );
+  return action({ kind: 'Join', slot: instance.name, record }, instance.name, `it was added as member ${member.id}`);
 }
 
 function promote(view: ConfiguredView): Outcome {

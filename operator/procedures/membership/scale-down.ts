@@ -72,5 +72,5 @@ function leaveServices(view: ClusterView, { name, pod }: Instance, { incarnation
     return record({ leaving: { name, incarnation, since } }, 'Normal', 'LeavingServices', message, name);
   }
   if (waitedMs >= LEAVING_MS) return null;
-  return action({ kind: 'LeaveServices', instance: name }, name, 'the cluster is scaling down');
+  return action({ kind: 'LeaveServices', slot: name }, name, 'the cluster is scaling down');
 }

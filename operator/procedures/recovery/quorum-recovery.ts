@@ -79,7 +79,7 @@ function recover(view: ClusterView, recovery: Recovery): Outcome {
     return wait('the survivor still has a leader', [`${survivor.name} rejects a recovery while it has a leader`]);
   }
   return action(
-    { kind: 'RecoverQuorum', instance: survivor.name, clusterId: clusterID, nonce },
+    { kind: 'RecoverQuorum', slot: survivor.name, clusterId: clusterID, nonce },
     survivor.name,
     `the recovery was acknowledged with ${nonce}`,
   );
