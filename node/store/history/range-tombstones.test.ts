@@ -77,3 +77,17 @@ test('the history of a range has empty pages until a large delete has all its ev
     keys.toReversed(),
   );
 });
+
+test('a page of history does not wait for a snapshot that needs all events of a large delete', async () => {
+  const subject = await StoreUnderTest.create({ ...STORE_OPTIONS, maxHeldEvents: 1000, rowsPerStep: 1 });
+  // The snapshot converts these keys in three steps.
+  await subject.applyAll(Array.from({ length: 2100 }, (_, n) => put(`k${n}`, 'v')));
+  await subject.apply(del('a', 'z'));
+  const { store } = subject;
+  const settled = store.settle();
+  const page = { from: null, limit: 1, maxBytes: 1 << 20, minRevision: 1, maxRevision: store.revision };
+  const { changes, next } = await store.reads.rangeHistory(del('a', 'z'), page);
+  assert.deepEqual([changes, next], [[], { revision: store.revision + 1, sub: 0 }]);
+  await settled;
+  assert.equal(store.isSettled, true);
+});

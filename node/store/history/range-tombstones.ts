@@ -136,11 +136,9 @@ export class RangeTombstones {
     });
   }
 
-  /** Resolves when all tombstoned rows have been converted. */
-  convertAll(): Promise<void> {
-    return this.#convertAllMutex.run(async () => {
-      while (await this.step(PAGE_ROWS));
-    });
+  /** Resolves when all tombstoned rows have been converted. `convertSome` gets its turn between two steps. */
+  async convertAll(): Promise<void> {
+    while (await this.#convertAllMutex.run(() => this.step(PAGE_ROWS)));
   }
 
   /** Converts as many rows as a client's request can wait for. */
