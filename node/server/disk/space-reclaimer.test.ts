@@ -14,9 +14,11 @@ const PIECE_MS = 1000;
 function start({ missingBytes = 0, areCompactionsStopped = false } = {}) {
   const clock = new ManualClock();
   const pieces: number[] = [];
+  const scopes: string[] = [];
   const fatal: unknown[] = [];
   const engine = {
-    reclaim: async ({ shouldContinue }: ReclaimOptions) => {
+    reclaim: async ({ tables, shouldContinue }: ReclaimOptions) => {
+      scopes.push(tables === undefined ? 'all' : 'keys');
       for (let piece = 0; piece < PIECES && (await shouldContinue()); piece++) {
         pieces.push(clock.nowMs());
         await new Promise<void>((resolve) => void clock.after(PIECE_MS, resolve));
@@ -42,7 +44,7 @@ function start({ missingBytes = 0, areCompactionsStopped = false } = {}) {
       clock.advance(100);
     }
   };
-  return { pieces, reclaimer, pass, fatal, clock };
+  return { pieces, scopes, reclaimer, pass, fatal, clock };
 }
 
 test('erased space is reclaimed with throttling, and not again until more is erased', async () => {
@@ -141,4 +143,31 @@ test('requests that arrive during a run share the next one', async () => {
   await pass(20);
   assert.equal(pieces.length, 2 * PIECES);
   await Promise.all(requests);
+});
+
+test('a mass deletion ends the rest after a run, because each page of its undo would skip the deleted keys', async () => {
+  const { pieces, reclaimer, pass } = start();
+  reclaimer.erased(1);
+  await pass(15);
+  reclaimer.keysDeleted(200_000);
+  await pass(30);
+  assert.equal(pieces.length, PIECES, 'skipping these keys is cheaper than a run');
+  reclaimer.keysDeleted(100_000);
+  await pass(15);
+  assert.equal(pieces.length, 2 * PIECES);
+  reclaimer.keysDeleted(1_000_000);
+  await pass(5);
+  assert.equal(pieces.length, 2 * PIECES, 'the shortest rest still applies');
+});
+
+test('continuous mass deletions do not postpone the reclaiming of erased history', async () => {
+  const { scopes, reclaimer, pass } = start();
+  reclaimer.erased(1);
+  await pass(15);
+  reclaimer.erased(1);
+  for (let minute = 0; minute < 5; minute++) {
+    reclaimer.keysDeleted(1_000_000);
+    await pass(60);
+  }
+  assert.deepEqual(scopes, ['all', 'keys', 'keys', 'keys', 'keys', 'keys', 'all']);
 });

@@ -10,7 +10,7 @@
 import type { Clock } from '../../../platform/runtime/clock.ts';
 import { RequestError } from '../../../platform/runtime/request-error.ts';
 import { CompactionsStopped } from '../../store/commands/index.ts';
-import { attachmentTable, currentTable, type Engine, type KeyRange } from '../../store/engine/index.ts';
+import { attachmentTable, currentTable, type Engine } from '../../store/engine/index.ts';
 import type { Observer } from '../api/observer.ts';
 
 export type SpaceReclaimerDependencies = {
@@ -40,6 +40,11 @@ const WAIT_STEP_MS = 100;
 const MIN_DELETED_KEYS = 1000;
 /** A run for deleted keys waits until it would cost each of them about this much, or for `MAX_WAIT_MS`. */
 const RUN_MS_PER_DELETED_KEY = 0.1;
+/** An undo reads the deleted keys in pages, and the scan of each page skips half of them on average. */
+const UNDO = { pageKeys: 1000, skipMsPerKey: 0.0005 };
+
+/** `Keys` covers the current keys and lease attachments. `EarlyKeys` does too, without waiting for the rest to end. */
+type Run = 'All' | 'Keys' | 'EarlyKeys';
 
 export class SpaceReclaimer {
   readonly #deps: SpaceReclaimerDependencies;
@@ -56,6 +61,8 @@ export class SpaceReclaimer {
   #deletedKeys = 0;
   #isUrgent = false;
   #isHeld = false;
+  #idleSinceMs = Number.NEGATIVE_INFINITY;
+  /** The last run that was not early. Early runs could otherwise postpone the others forever. */
   #last = { endedMs: Number.NEGATIVE_INFINITY, tookMs: 0 };
 
   constructor(dependencies: SpaceReclaimerDependencies) {
@@ -80,12 +87,11 @@ export class SpaceReclaimer {
   /** @param isLow whether the disk is so full that writes are rejected */
   tick(isLow: boolean): void {
     if (isLow && this.#running !== null) this.#isUrgent = true;
-    const restMs = Math.max(MIN_REST_MS, (isLow ? 1 : REST_FACTOR) * this.#last.tookMs);
-    if (this.#running !== null || this.#isHeld || this.#deps.clock.nowMs() < this.#last.endedMs + restMs) return;
+    if (this.#running !== null || this.#isHeld || this.#deps.clock.nowMs() < this.#idleSinceMs + MIN_REST_MS) return;
+    const run = this.#dueRun(isLow);
+    if (run === null) return;
     const wasDeleted = this.#deletedRows === 'Some';
-    const isSpaceDue = isLow ? this.#deletedRows !== 'None' : wasDeleted && !this.#isWaitingForMore;
-    if (!isSpaceDue && (isLow || !this.#areDeletedKeysDue)) return;
-    this.#start(isLow, isSpaceDue ? undefined : [attachmentTable(), currentTable()]).catch((error: unknown) => {
+    this.#start(isLow, run).catch((error: unknown) => {
       // After its disk fills up, RocksDB does not compact until it is reopened. A fatal error restarts the member,
       // which reopens RocksDB. That helps only if rows were deleted since the disk filled up. Otherwise compaction
       // would fail again.
@@ -114,7 +120,7 @@ export class SpaceReclaimer {
         'cannot reclaim disk space while this member is stopping or installing a snapshot',
       );
     }
-    this.#requestedRun = this.#start(true);
+    this.#requestedRun = this.#start(true, 'All');
     return this.#requestedRun;
   }
 
@@ -135,6 +141,17 @@ export class SpaceReclaimer {
     if (this.#deletedRows === 'None') this.#deletedRows = 'Unknown';
   }
 
+  #dueRun(isLow: boolean): Run | null {
+    const { endedMs, tookMs } = this.#last;
+    const hasRested = this.#deps.clock.nowMs() >= endedMs + (isLow ? 1 : REST_FACTOR) * tookMs;
+    if (isLow) return hasRested && this.#deletedRows !== 'None' ? 'All' : null;
+    if (hasRested && this.#deletedRows === 'Some' && !this.#isWaitingForMore) return 'All';
+    if (hasRested && this.#areDeletedKeysDue) return 'Keys';
+    // This cost grows with the square of the keys, so it must not wait once it exceeds that of a run.
+    const undoSkipMs = (this.#deletedKeys / UNDO.pageKeys) * (this.#deletedKeys / 2) * UNDO.skipMsPerKey;
+    return undoSkipMs >= Math.max(tookMs, MIN_REST_MS) ? 'EarlyKeys' : null;
+  }
+
   get #isWaitingForMore(): boolean {
     if (this.#erased === null) return false;
     return this.#erased.share < MIN_ERASED_SHARE && this.#deps.clock.nowMs() < this.#erased.sinceMs + MAX_WAIT_MS;
@@ -146,20 +163,21 @@ export class SpaceReclaimer {
     return this.#deletedKeys * RUN_MS_PER_DELETED_KEY >= tookMs || this.#deps.clock.nowMs() >= endedMs + MAX_WAIT_MS;
   }
 
-  #start(isUrgent: boolean, tables?: readonly KeyRange[]): Promise<number> {
-    if (tables === undefined) this.#erased = null;
+  #start(isUrgent: boolean, run: Run): Promise<number> {
+    if (run === 'All') this.#erased = null;
     this.#deletedKeys = 0;
     this.#isUrgent = isUrgent;
-    this.#running = this.#run(tables).finally(() => {
+    this.#running = this.#run(run).finally(() => {
       this.#running = null;
     });
     return this.#running;
   }
 
-  async #run(tables: readonly KeyRange[] | undefined): Promise<number> {
+  async #run(run: Run): Promise<number> {
     const { clock, observer, engine, freeBytes } = this.#deps;
     const present = engine();
     if (present === null) return 0;
+    const tables = run === 'All' ? undefined : [attachmentTable(), currentTable()];
     const before = this.#deletedRows;
     if (tables === undefined) this.#deletedRows = 'None';
     const startedMs = clock.nowMs();
@@ -184,7 +202,8 @@ export class SpaceReclaimer {
         });
       return missingBytes;
     } finally {
-      this.#last = { endedMs: clock.nowMs(), tookMs: clock.nowMs() - startedMs };
+      this.#idleSinceMs = clock.nowMs();
+      if (run !== 'EarlyKeys') this.#last = { endedMs: this.#idleSinceMs, tookMs: this.#idleSinceMs - startedMs };
       if (!isDone && this.#deletedRows === 'None') this.#deletedRows = before === 'Some' ? 'Some' : 'Unknown';
     }
   }
