@@ -17,6 +17,7 @@ export const memberMeanings: Readonly<Record<string, string>> = {
   etcd_flag_capped: "A limit is above Quorate's maximum, which applies instead.",
   etcd_flag_ignored: "One of etcd's flags, variables or keys has no effect.",
   etcd_import_probe_failed: 'A caller requested `/health`, which fails during the import.',
+  etcd_import_waits: 'The import is waiting. The message gives the reason.',
   etcd_member_moved: "This member's peer address differs from the one in etcd's membership.",
   cache_size_reduced: '`--cache-size` exceeds half of the memory limit: lower it, or raise the limit.',
   etcd_unfenced: 'etcd can start again after an interrupted import.',
