@@ -18,6 +18,7 @@ const SELF_EXPLANATORY: ReadonlySet<string> = new Set(
   [
     'alarm list',
     'auth status',
+    'lease grant',
     'lease list',
     'limit remove',
     'member list',
@@ -35,10 +36,11 @@ const SELF_EXPLANATORY: ReadonlySet<string> = new Set(
 const SELF_EXPLANATORY_FLAGS: Readonly<Record<string, readonly string[]>> = {
   'quorate up': ['--data-dir'],
   'quorate operator': ['--lease-name', '--lease-namespace', '--log-level', '--context'],
-  'quorate put': ['--lease', '--if-revision', '--if-absent'],
+  'quorate put': ['--lease', '--if-revision', '--if-absent', '--prev'],
   'quorate get': ['--revision', '--keys-only', '--count', '--limit'],
   'quorate del': ['--all', '--if-revision'],
-  'quorate blame': ['--limit'],
+  'quorate watch': ['--prefix', '--prev'],
+  'quorate blame': ['--prefix', '--limit'],
   'quorate lease': ['--id', '--once'],
   'quorate rewind': ['--prefix', '--all', '--dry-run', '--yes'],
   'quorate revert': ['--prefix', '--all'],
@@ -48,11 +50,30 @@ const SELF_EXPLANATORY_FLAGS: Readonly<Record<string, readonly string[]>> = {
   'quorate limit': ['--keys', '--writes-per-second'],
   'quorate role': ['--prefix', '--all'],
   'quorate recover': ['--others-are-stopped'],
+  'quorate backup': ['--prefix'],
   'quorate follow': ['--yes', '--source-password-file', '--source-ca', '--source-cert', '--source-key'],
   'kubectl quorate status': ['--all-namespaces'],
   'kubectl quorate plan': ['--replicas', '--read-replicas', '--image'],
   'kubectl quorate logs': ['--follow', '--since', '--tail', '--previous'],
   'kubectl quorate restore': ['--yes'],
+  'kubectl quorate report': ['--tail'],
+};
+
+/** The flags that another page explains in full, by top-level command. */
+const GUIDED_FLAGS: Readonly<Record<string, { readonly flags: readonly string[]; readonly guide: string }>> = {
+  'quorate increment': { flags: ['--max', '--ttl'], guide: '[Counters](http-api.md#counters)' },
+  'quorate import': {
+    flags: ['--depth', '--schema', '--allow-unknown-names'],
+    guide: '[Typed values](key-import-formats.md#typed-values) and [Schemas](key-import-formats.md#schemas)',
+  },
+  'kubectl quorate restore': {
+    flags: ['--dry-run', '--list'],
+    guide: '[Rehearse a restore](../kubernetes/backup-restore.md#rehearse-a-restore)',
+  },
+  'kubectl quorate drill': {
+    flags: ['--user-secret'],
+    guide: '[Drill on Kubernetes](../guides/failure-drills.md#drill-on-kubernetes)',
+  },
 };
 
 const ERRORS_SECTION = `### Errors in scripts
@@ -175,12 +196,15 @@ const flagItem = (option: Option): string => `- ${code(option.flags)}: ${descrip
 function flagItems(options: readonly Option[], command: Command, homes: Homes): string[] {
   const homeOf = (option: Option): Command => homes.get(identityOf(option))!;
   const evident = options.filter((option) => SELF_EXPLANATORY_FLAGS[pathOf(homeOf(option))]?.includes(option.long!));
-  const described = options.filter((option) => !evident.includes(option));
+  const { flags = [], guide } = GUIDED_FLAGS[pathOf(command)] ?? {};
+  const guided = options.filter((option) => flags.includes(option.long!));
+  const described = options.filter((option) => !evident.includes(option) && !guided.includes(option));
   const items = [...Map.groupBy(described, homeOf)].flatMap(([home, some]) =>
     home === command
       ? some.map(flagItem)
       : `- ${codeList(some.map(({ long }) => long!))}: As in ${linkTo(home, pathOf(home))}.`,
   );
+  if (guided.length > 0) items.push(`- ${guided.map(flagWithDefault).join(', ')}: See ${guide}.`);
   return evident.length === 0 ? items : [...items, `- ${evident.map(flagWithDefault).join(', ')}`];
 }
 

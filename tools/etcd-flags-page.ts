@@ -72,7 +72,7 @@ Each flag is [mapped](#mapped-flags), [refused](#refused-flags) or [ignored](#ig
 
 - **On a host,** run \`quorate-etcd\`, or link it: \`ln -s "$(command -v quorate-etcd)" /usr/local/bin/etcd\`. npm does not install this link, because it would shadow a real etcd.
 - **In a container,** run \`etcd\` or \`/usr/local/bin/etcd\`. Without a command, the image starts as etcd if \`ETCD_LISTEN_CLIENT_URLS\` or \`ETCD_CONFIG_FILE\` is set,
-  unless it finds the addresses or the data of \`quorate node\`. The [etcd-compatible image](images.md) replaces etcd's or Bitnami's image as it is.
+  unless it finds the addresses or the data of \`quorate node\`. See [Container images](images.md).
 
 If \`ETCD_ROOT_PASSWORD\` or \`ETCD_ROOT_PASSWORD_FILE\` is set and authentication is disabled, the member sets the password of \`root\` and enables
 authentication before it opens its client port. As in Bitnami's image, changing the variable later does not change the password.

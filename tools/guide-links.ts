@@ -14,6 +14,7 @@ export function summary(description: string, guide: string | undefined): string 
 
 export const SETTING_GUIDES: Guides = {
   'admin-certificates': '[Admin access](../guides/users.md#admin-access)',
+  'auth-token': '[Tokens](etcd-api.md#tokens)',
   'browser-hosts': '[DNS rebinding](security.md#dns-rebinding)',
   'client-tls-ca': '[Admin access](../guides/users.md#admin-access)',
   'client-tls-crl': '[Revocation lists](security.md#revocation-lists)',
@@ -37,6 +38,7 @@ export const FIELD_GUIDES: Readonly<Record<string, Guides>> = {
     'spec.healing.deadNodeAfterSeconds': '[Dead nodes](operator-rules.md#dead-nodes)',
     'spec.healing.maxReplacementsPerHour': '[Self-healing](../kubernetes/scaling-and-healing.md#self-healing)',
     'spec.maintenance': '[Maintenance windows](../kubernetes/rolling-updates.md#maintenance-windows)',
+    'spec.monitoring.dashboards': '[Monitoring](../kubernetes/operator.md#monitoring)',
     'spec.monitoring.etcdMetrics': '[Monitoring](../guides/monitoring.md#use-etcds-alerts-and-dashboard)',
     'spec.monitoring.labels': '[Monitoring](../kubernetes/operator.md#monitoring)',
     'spec.networkPolicy':
@@ -49,6 +51,7 @@ export const FIELD_GUIDES: Readonly<Record<string, Guides>> = {
     'spec.storage.growTo': '[Automatic expansion](../kubernetes/storage.md#automatic-expansion)',
     'spec.storage.storageClassName': '[Change the StorageClass](../kubernetes/storage.md#change-the-storageclass)',
     'spec.storage.size': '[Volume expansion](../kubernetes/storage.md#volume-expansion)',
+    'spec.version': '[Image upgrades](../kubernetes/rolling-updates.md#image-upgrades)',
     'status.failedTemplate': '[Failed templates](../kubernetes/rolling-updates.md#failed-templates)',
   },
   RaftUser: {
