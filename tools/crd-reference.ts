@@ -70,7 +70,7 @@ export function crdReferencePage(manifests: readonly string[]): string {
 # CRD reference
 
 The operator has these custom resources: ${links.join(', ')}.
-\`kubectl explain\` gives the type and the description of every field, including those that this page only names. If you violate a validation rule, the API server quotes it.
+\`kubectl explain\` gives the type and the description of every field, including those that this page only names.
 
 In a path, \`[]\` marks a list. A required field is required only if its parent is present.
 Times follow RFC 3339. Conditions have the standard fields \`type\`, \`status\`, \`reason\`, \`message\` and \`lastTransitionTime\`, and except in a RaftBackup, \`observedGeneration\`.

@@ -56,5 +56,7 @@ export const FIELD_GUIDES: Readonly<Record<string, Guides>> = {
   },
   RaftUser: {
     'spec.authentication': '[Certificate authentication](../guides/multi-tenancy.md#certificate-authentication)',
+    'spec.clusterNamespace': '[Other namespaces](../guides/multi-tenancy.md#raftusers-in-other-namespaces)',
+    'spec.passwordSecretRef': '[Use your own password](../guides/multi-tenancy.md#use-your-own-password)',
   },
 };

@@ -24,7 +24,7 @@ export async function metricsPage(): Promise<string> {
 export the standard Node.js metrics, \`process_…\` and \`nodejs_…\`.
 
 Labels follow a metric's name in parentheses. A metric is a counter if its name ends in \`_total\`, and otherwise a gauge, unless another type is given.
-\`/metrics\` also describes the metrics that this page only names. Each alert links to its runbook.
+\`/metrics\` also describes the metrics that this page only names.
 
 ## Member alerts
 
