@@ -78,6 +78,14 @@ test('a large eviction is reclaimed once, and one that follows soon waits', () =
   assert.deepEqual(after({}, 60_000), [2, false]);
 });
 
+test('the routine evictions of a large cache cause no collection', () => {
+  const after = watch();
+  after({ limitMiB: 4096 }, 2000);
+  after({ cacheMiB: 1024 }, 2000);
+  assert.deepEqual(after({ cacheMiB: 972, garbageMiB: 52 }, 2000), [0, false]);
+  assert.deepEqual(after({ cacheMiB: 800, garbageMiB: 224 }, 2000), [1, false]);
+});
+
 test('far from the limit, free pages are trimmed every ten seconds, without a collection', (t) => {
   const trim = t.mock.fn();
   assert.deepEqual(watch(trim)({}, 35_000), [0, false]);

@@ -32,8 +32,8 @@ const DROP_SHARE = 0.9;
 const RELIEF_SHARE = 0.75;
 /** Reclaiming again is worthwhile only after the process has grown by this share of its limit, or after some time. */
 const GROWTH_SHARE = 1 / 32;
-/** A cache that has shrunk by this much is worth a collection. */
-const FREED_CACHE_BYTES = 32 << 20;
+/** A cache that has shrunk by this much is worth a collection. A full one evicts a smaller share, and grows back. */
+const FREED_CACHE = { minBytes: 32 << 20, share: 1 / 8 };
 /** Without growth, reclaiming takes at most this share of the time. */
 const STEADY_TIME_SHARE = 1 / 50;
 /** The fastest growth to expect. Checks are rare while the limit is far away, because each one wakes an idle member. */
@@ -72,7 +72,8 @@ export function watchMemoryPressure(
     const cacheBytes = memory.cacheBytes();
     highestCacheBytes = Math.max(highestCacheBytes, cacheBytes);
     const isUrgent = bytes > pressureBytes && bytes > lowestBytes + limit.bytes * GROWTH_SHARE;
-    const isUseful = bytes > pressureBytes || highestCacheBytes - cacheBytes >= FREED_CACHE_BYTES;
+    const minFreedBytes = Math.max(FREED_CACHE.minBytes, FREED_CACHE.share * highestCacheBytes);
+    const isUseful = bytes > pressureBytes || highestCacheBytes - cacheBytes >= minFreedBytes;
     if (isUrgent || isShrinking || (isUseful && startMs > steadyDueMs)) {
       memory.reclaim();
       if (memory.residentBytes() > bytesAt(DROP_SHARE) && memory.shrinkCache('Drop')) memory.reclaim();
