@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { bufferFlags, givenBytes, operatorNodeFlags } from './memory-flags.ts';
+import { bufferFlags, givenLimitBytes, operatorNodeFlags } from './memory-flags.ts';
 
 test('passes the external memory flag only to a Node.js version that is known to have it', () => {
   const flag = '--external-memory-accounted-in-global-limit';
@@ -8,17 +8,12 @@ test('passes the external memory flag only to a Node.js version that is known to
   assert.ok(!bufferFlags('27.0.0').includes(flag));
 });
 
-test('a large cache lowers the garbage that V8 allows', () => {
-  const cacheBytes = givenBytes('cache-size', [], { QUORATE_CACHE_SIZE: '1GiB' });
-  assert.ok(bufferFlags('26.15.0', cacheBytes).includes('--heap-growing-percent=30'));
-});
-
 test('--memory-limit is found in either spelling, and overrides its variable', () => {
   const env = { QUORATE_MEMORY_LIMIT: '1GiB' };
-  assert.equal(givenBytes('memory-limit', ['node', '--memory-limit', '512MiB'], env), 512 << 20);
-  assert.equal(givenBytes('memory-limit', ['node', '--memory-limit=256MiB'], env), 256 << 20);
-  assert.equal(givenBytes('memory-limit', ['node'], env), 1 << 30);
-  assert.equal(givenBytes('memory-limit', ['node'], {}), null);
+  assert.equal(givenLimitBytes(['node', '--memory-limit', '512MiB'], env), 512 << 20);
+  assert.equal(givenLimitBytes(['node', '--memory-limit=256MiB'], env), 256 << 20);
+  assert.equal(givenLimitBytes(['node'], env), 1 << 30);
+  assert.equal(givenLimitBytes(['node'], {}), null);
 });
 
 test("the operator's heap follows its memory limit, and leaves space for the runtime", () => {

@@ -72,9 +72,13 @@ export type MemberHooks = {
 const CLEAN_STOP = 0;
 const FATAL = 70;
 
-/** Runs a member with the settings of `quorate node`. */
-export async function runMember(flags: Flags, env: Environment): Promise<number> {
-  const config = parseConfig(flags, env, readText, isInUse);
+/** Reads the settings of `quorate node`. */
+export function readConfig(flags: Flags, env: Environment): Config {
+  return parseConfig(flags, env, readText, isInUse);
+}
+
+/** Runs the member of `quorate node`. */
+export async function runMember(config: Config, env: Environment): Promise<number> {
   const onStart = (log: Log): void => {
     for (const ignored of ignoredEtcdVariables(env, settingVariables)) log('warn', 'etcd_variable_ignored', ignored);
   };

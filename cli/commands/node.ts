@@ -22,12 +22,13 @@ Examples:
 async function run(_: unknown, command: Command): Promise<void> {
   stopWithParent();
   process.exitCode = await endWhileLoading(async () => {
-    const { runMember } = await import('../../node/main.ts');
+    const { readConfig, runMember } = await import('../../node/main.ts');
+    const config = readConfig(settingsGiven(command), process.env);
     // Write the compile cache now. Node does so only on a normal exit, so after a kill the next start would compile
     // everything again.
     flushCompileCache();
-    applyCollectorFlags();
-    return () => runMember(settingsGiven(command), process.env);
+    applyCollectorFlags(config.cacheBytes);
+    return () => runMember(config, process.env);
   });
 }
 

@@ -38,7 +38,7 @@ export async function runEtcd(args: readonly string[]): Promise<void> {
     const { config, warnings } = translate(flags, process.env, thisMachine());
     const { runConfiguredMember } = await import('../../node/main.ts');
     flushCompileCache();
-    applyCollectorFlags();
+    applyCollectorFlags(config.cacheBytes);
     const onStart = (log: Log): void => {
       for (const { event, fields } of [...invocation.warnings, ...warnings]) log('warn', event, fields);
       if (flags.values['data-dir'] === '') log('warn', 'data_dir_not_set', { data_dir: resolve(config.dataDir) });

@@ -24,7 +24,7 @@ function runQuietly(program: string): string {
 }
 
 test('V8 knows the flags that a member sets while it runs', () => {
-  runQuietly("require('./cli/memory-flags.ts').applyCollectorFlags()");
+  runQuietly("require('./cli/memory-flags.ts').applyCollectorFlags(null)");
 });
 
 test('a member can force a garbage collection without --expose-gc, and loads node:ffi without a warning', () => {
