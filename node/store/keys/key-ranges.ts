@@ -1,5 +1,6 @@
 import { includes, isEmpty, isOpenEnded, keyAfter } from './key-range.ts';
 import { partitionPoint } from './partition-point.ts';
+import type { TextSpan } from './text-span.ts';
 import type { Keys } from './types.ts';
 
 /** The keys in [from, to). A null `to` means unbounded. */
@@ -25,6 +26,11 @@ export class KeyRanges {
 
   get isEmpty(): boolean {
     return this.#spans.length === 0;
+  }
+
+  /** In order. */
+  textSpans(): TextSpan[] {
+    return this.#spans.map(({ from, to }) => ({ from: from.toString('latin1'), to: to?.toString('latin1') ?? null }));
   }
 
   includes(key: Buffer): boolean {

@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import test, { type TestContext } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import type { Pacer } from '../../admission/pacer.ts';
+import { RangeCache } from '../memory/ranges/range-cache.ts';
 import { afterEachRead } from '../testing/read-hook.ts';
 import { del, put, range, STORE_OPTIONS, StoreUnderTest, UNCACHED_OPTIONS } from '../testing/store-under-test.ts';
 import type { Command, KeyValue, Range, Txn } from '../types.ts';
@@ -270,10 +271,11 @@ test('a large delete causes a scan of the whole store only if it removes much of
   assert.ok(Math.abs(store.cacheStats().neededBytes! / neededBytes - store.keyCount / 600) < 0.01);
 });
 
-test('a store that overflows the cache only with the overhead of its leaves is not loaded forever', async () => {
+test('a store that overflows the cache only with the overhead of its leaves is not loaded forever, and needs more', async () => {
   const subject = await storeWith(300, 10);
   await subject.reopen({ ...STORE_OPTIONS, leafKeys: 2, rangeCacheBytes: 50_000 });
   for (let steps = 0; await subject.store.background.loadCacheStep(1000); steps += 1) assert.ok(steps < 5);
+  assert.ok(subject.store.cacheStats().neededBytes! > 50_000);
   subject.store.resizeCache(1 << 20);
   await assertLoadsWhole(subject);
 });
@@ -290,6 +292,32 @@ test('a store stays cached while all of its keys are overwritten during a long l
   await store.reads.range(under('k'), { request });
   assert.ok(pace.mock.callCount() > 0);
   assert.equal(store.cacheStats().keyCount, store.keyCount);
+});
+
+test('a small request cannot copy a cached value many times', async (t) => {
+  const { store } = await storeWith(1, 16_000);
+  const key = Buffer.from('k/0');
+  const many = <T>(one: T): T[] => Array.from({ length: 1000 }, () => one);
+  const compare = { key, rangeEnd: null, comparison: 'NotEqual' } as const;
+  const { mock } = t.mock.method(Buffer, 'allocUnsafe');
+  const copiesOf = async (read: () => Promise<unknown>): Promise<number> => {
+    mock.resetCalls();
+    await read();
+    return mock.calls.filter((call) => call.arguments[0] === 16_000).length;
+  };
+  const byRevision = { ...txn(), compares: many({ ...compare, target: 'Mod', number: 0 } as const) };
+  assert.equal(await copiesOf(() => store.reads.txn(byRevision)), 0);
+  assert.equal(await copiesOf(() => store.reads.newestVersions(many(key))), 0);
+  const byValue = { ...txn(), compares: many({ ...compare, target: 'Value', value: key } as const) };
+  assert.ok((await copiesOf(() => store.reads.txn(byValue))) < 600);
+});
+
+test('an idle store does not search its complete cache for gaps again', async (t) => {
+  const subject = await storeWith(3, 0);
+  await subject.loadCache();
+  const { mock } = t.mock.method(RangeCache.prototype, 'firstGapIn');
+  await subject.loadCache();
+  assert.equal(mock.callCount(), 0);
 });
 
 test('a budget of 0 turns the cache off', async (t) => {

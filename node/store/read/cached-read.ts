@@ -35,6 +35,8 @@ import {
 const MAX_STEPS = { Unpaced: 4096, Paced: 32_768 };
 /** A count visits the leaves of up to some thousand keys. */
 const COUNT_STEPS = 32;
+/** A lookup copies the value, also if the response will not have it. */
+const VALUE_BYTES_PER_STEP = 256;
 /** Large values are copied before their memory is reserved. A request that needs more reads the engine. */
 const MAX_COPIED_BYTES = 256 << 10;
 /** A smaller list is cheap to encode, so its encoding is not cached. */
@@ -126,8 +128,11 @@ export class CachedRead {
   /** Null: the key does not exist. Undefined: not cached. */
   #version(key: Buffer, needsValue: boolean): Version | null | undefined {
     this.#rows += 1;
-    const version = this.#cache.version(key.toString('latin1'), key, 'Request');
-    if (!needsValue || version?.value !== null) return version;
+    const version = this.#cache.version(key.toString('latin1'), key, needsValue ? 'Request' : 'Metadata');
+    if (!needsValue || version == null) return version;
+    this.#leftSteps -= Math.floor(version.valueBytes / VALUE_BYTES_PER_STEP);
+    if (this.#leftSteps < 0) return undefined;
+    if (version.value !== null) return version;
     const value = this.#largeValue(version);
     return value === null ? undefined : { ...version, value };
   }

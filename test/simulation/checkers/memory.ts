@@ -18,7 +18,7 @@ export function memoryViolation(store: Store, history: History, turn: number): s
   const key = model.keysEverPut[turn % model.keysEverPut.length];
   const revision = history.revisionAt(store.appliedIndex);
   if (key === undefined || revision === undefined || model.expectsCorruptAlarm) return null;
-  const version = store.reads.cachedVersion(key, Buffer.from(key, 'latin1'));
+  const version = store.reads.cachedVersion(key, Buffer.from(key, 'latin1'), 'Request');
   if (version === undefined) return null;
   const item = model.at(key, revision);
   if (version === null || item === null ? version === item : matches(version, item)) return null;

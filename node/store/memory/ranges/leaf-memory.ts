@@ -9,13 +9,21 @@ const SLACK = { share: 1 / 4, maxBytes: 12 << 10 };
 const REUSED_SLACK = { min: 0.6, max: 1.6 };
 const MIN_CAPACITY_BYTES = 256;
 /** Only a full collection would free the buffer that a leaf has outgrown, so a few wait for other leaves. */
-const MAX_SPARE = { buffers: 32, bytesEach: 160 << 10 };
+const MAX_SPARE = { buffers: 32, bytesEach: 160 << 10, budgetShare: 1 / 16 };
 
 export class LeafMemory {
   /** The memory of all leaves that the cache or a reader still holds. */
   bytes = 0;
   /** Oldest first. */
   readonly #spare: Buffer[] = [];
+  #maxSpareBuffers = 0;
+
+  /** The spare buffers are outside the cache's budget, so they must shrink with it. */
+  resize(budgetBytes: number): void {
+    const buffers = Math.ceil((MAX_SPARE.budgetShare * budgetBytes) / MAX_SPARE.bytesEach);
+    this.#maxSpareBuffers = Math.min(MAX_SPARE.buffers, buffers);
+    this.#spare.splice(0, this.#spare.length - this.#maxSpareBuffers);
+  }
 
   /** Avoids Node's pool, whose slabs would pin other data. */
   allocate(liveBytes: number): Buffer {
@@ -27,7 +35,7 @@ export class LeafMemory {
   /** @param buffer will be overwritten, so no view of it may exist */
   recycle(buffer: Buffer): void {
     if (buffer.length > MAX_SPARE.bytesEach) return;
-    if (this.#spare.push(buffer) > MAX_SPARE.buffers) this.#spare.shift();
+    if (this.#spare.push(buffer) > this.#maxSpareBuffers) this.#spare.shift();
   }
 }
 

@@ -139,6 +139,7 @@ class Pair {
       if (version != null) keyCount += 1;
     }
     assert.equal(cache.keyCount, keyCount);
+    assertSame(cache.firstGap(), cache.firstGapIn(ALL));
     assert.ok(cache.sizeBytes <= cache.maxBytes);
     if (this.#holds.length === 0) assert.equal(cache.pinnedBytes, 0);
   }
@@ -329,6 +330,28 @@ test('overwrites reuse the buffer of a leaf, unless a reader has a view of it', 
     cache.find(ALL),
     Array.from({ length: 100 }, (_, n) => versionOf(nameOf(n), 254, 2)),
   );
+});
+
+test('a cache that has shrunk keeps no spare buffers beyond its budget', async (t) => {
+  const cache = newCache(10 << 20, { keyCount: 1 });
+  const versions = Array.from({ length: 500 }, (_, n) => versionOf(nameOf(n), 4000, 1));
+  const { mock } = t.mock.method(Buffer, 'allocUnsafeSlow');
+  await beginFill(cache, ALL, false)(1, { versions, to: null });
+  const leafCount = mock.callCount();
+  cache.resize(0);
+  cache.resize(10 << 20);
+  await beginFill(cache, ALL, false)(1, { versions, to: null });
+  assert.equal(mock.callCount(), 2 * leafCount);
+});
+
+test('a large delete examines only the leaves in its range', (t) => {
+  const cache = newCache(10 << 20, { leafKeys: 2 });
+  overwrite(cache, 1000, () => 0);
+  const ranges = new KeyRanges([100, 500].map((n) => keysOf({ from: nameOf(n), to: nameOf(n + 10) })));
+  const { mock } = t.mock.method(Buffer, 'from');
+  cache.drop(ranges);
+  assert.ok(mock.callCount() < 100, `${mock.callCount()} buffers`);
+  assert.equal(cache.keyCount, 980);
 });
 
 test('deleted keys free their memory', () => {

@@ -43,8 +43,11 @@ const MAX_PINNED_SHARE = 1 / 4;
 /** The budget that was exceeded, and the size that remained. */
 export type Eviction = { readonly maxBytes: number; readonly keptBytes: number };
 
-/** A request limits its own copies. The reads of a batch share `MAX_COPIED_BYTES_PER_BATCH`. */
-export type Reader = 'Request' | 'Batch';
+/**
+ * Determines which values a lookup copies. A request limits its own copies. The reads of a batch share
+ * `MAX_COPIED_BYTES_PER_BATCH`. A reader of metadata gets only the small values that the engine's rows also have.
+ */
+export type Reader = 'Request' | 'Batch' | 'Metadata';
 
 /** The limits of a synchronous read. */
 export type FindLimits = {
@@ -64,6 +67,8 @@ export class RangeCache {
   readonly #decoded = new Set<Leaf>();
   /** Sorted by key, without overlaps. */
   #leaves: Leaf[] = [];
+  /** No gap starts before this key, or nowhere if it is null. It only guides fills. */
+  #coveredTo: string | null = '';
   #maxBytes: number;
   #revision: number;
   #sizeBytes = 0;
@@ -80,6 +85,7 @@ export class RangeCache {
     this.#leafKeys = limits.leafKeys;
     this.#maxPinnedBytes = limits.maxPinnedBytes;
     this.#revision = applied.revision;
+    this.#memory.resize(this.#maxBytes);
     if (applied.keyCount === 0) this.#insert({ from: '', to: null }, [], [], false);
   }
 
@@ -111,6 +117,7 @@ export class RangeCache {
 
   resize(maxBytes: number): void {
     this.#maxBytes = maxBytes;
+    this.#memory.resize(maxBytes);
     this.#evictIfFull();
   }
 
@@ -120,7 +127,8 @@ export class RangeCache {
     if (leaf === undefined) return undefined;
     const n = leaf.positionOf(keyText);
     if (!leaf.hasAt(n, keyText)) return null;
-    return reader === 'Batch' ? this.#detachForBatch(leaf, n, key) : leaf.detachedAt(n, key, Number.POSITIVE_INFINITY);
+    if (reader === 'Batch') return this.#detachForBatch(leaf, n, key);
+    return leaf.detachedAt(n, key, reader === 'Request' ? MAX_PACKED_VALUE_BYTES : MAX_KEPT_VALUE_BYTES);
   }
 
   /** The versions of a range, or null unless they are cached and within the limits. They pin their leaves. */
@@ -174,6 +182,13 @@ export class RangeCache {
     return null;
   }
 
+  /** Like `firstGapIn` for all keys. It visits each leaf only once per eviction, because an idle member calls it too. */
+  firstGap(): TextSpan | null {
+    const gap = this.#coveredTo === null ? null : this.firstGapIn({ from: this.#coveredTo, to: null });
+    this.#coveredTo = gap?.from ?? null;
+    return gap;
+  }
+
   /** Starts a batch. Call before `set` or `drop`. */
   advanceTo(revision: number): void {
     this.#revision = revision;
@@ -195,11 +210,16 @@ export class RangeCache {
   drop(ranges: KeyRanges): void {
     const gap = this.#fill.span;
     if (gap !== null && ranges.overlaps(keysOf(gap))) this.#fill.cancel();
-    this.#leaves = this.#leaves.filter((leaf) => {
-      if (!ranges.overlaps(keysOf(leaf))) return true;
-      this.#retire(leaf);
-      return false;
-    });
+    const dropped = new Set<Leaf>();
+    for (const { from, to } of ranges.textSpans()) {
+      for (let n = firstEndingAfter(this.#leaves, from); n < this.#leaves.length; n += 1) {
+        const leaf = this.#leaves[n]!;
+        if (to !== null && to <= leaf.from) break;
+        dropped.add(leaf);
+      }
+    }
+    for (const leaf of dropped) this.#retire(leaf);
+    this.#unlink(dropped);
   }
 
   /**
@@ -289,6 +309,7 @@ export class RangeCache {
       // Writes during one long list could otherwise double a large cache.
       if (this.pinnedBytes > this.#maxPinnedBytes) {
         this.#replace(at, 1);
+        this.#coveredTo = '';
         return false;
       }
       leaf = new Leaf(leaf, this.#memory, [whole(leaf)]);
@@ -349,6 +370,11 @@ export class RangeCache {
     leaf.release();
   }
 
+  #unlink(retired: ReadonlySet<Leaf>): void {
+    this.#leaves = this.#leaves.filter((leaf) => !retired.has(leaf));
+    this.#coveredTo = '';
+  }
+
   #forgetDecoded(leaf: Leaf): void {
     this.#decoded.delete(leaf);
     leaf.forgetDecoded();
@@ -363,7 +389,7 @@ export class RangeCache {
       evicted.add(leaf);
       this.#retire(leaf);
     }
-    this.#leaves = this.#leaves.filter((leaf) => !evicted.has(leaf));
+    this.#unlink(evicted);
     this.#lastEviction = { maxBytes: this.#maxBytes, keptBytes: this.#sizeBytes };
   }
 

@@ -10,7 +10,7 @@ import type { AppliedBatch } from '../../engine/applied-batch.ts';
 import type { Version } from '../../engine/layout/row-values.ts';
 import { loadValues } from '../../engine/sources/row-source.ts';
 import type { ReadView, StoreView } from '../../engine/store-view.ts';
-import { ALL_KEYS, type TextSpan, textSpan } from '../../keys/text-span.ts';
+import { type TextSpan, textSpan } from '../../keys/text-span.ts';
 import type { Keys } from '../../keys/types.ts';
 import { pageOf, readPage, type VersionPage } from '../fill.ts';
 import { hashText } from '../text-hash.ts';
@@ -66,7 +66,10 @@ export class RangeLoader {
   get neededBytes(): number | null {
     if (this.#ranges.keyCount === this.#keyCount) return this.#ranges.sizeBytes;
     const bytes = this.#size.estimatedBytes;
-    return bytes === null ? null : Math.ceil(NEEDED_RATIO * bytes);
+    if (bytes === null) return null;
+    // Leaves can have more overhead than the ratio assumes. An overflow proves that this budget is too small.
+    const hasStopped = this.#overflowDemand !== null && !this.#hasFreeSpace;
+    return Math.ceil(Math.max(NEEDED_RATIO * bytes, hasStopped ? this.#ranges.maxBytes / RELOAD_DEMAND : 0));
   }
 
   /** Call after the batch has updated the cache. */
@@ -120,7 +123,7 @@ export class RangeLoader {
 
   async #loadStore(readView: ReadView, maxRows: number): Promise<boolean> {
     const { maxBytes, isPinned } = this.#ranges;
-    const gap = maxBytes === 0 || isPinned ? null : this.#ranges.firstGapIn(ALL_KEYS);
+    const gap = maxBytes === 0 || isPinned ? null : this.#ranges.firstGap();
     if (gap === null) return false;
     this.#noteOverflow();
     if (this.#overflowDemand !== null && this.#size.bytes / maxBytes < RELOAD_DEMAND * this.#overflowDemand)
