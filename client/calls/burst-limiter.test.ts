@@ -69,3 +69,11 @@ test('a long wait behind calls that get responses does not count as silence of t
   await advance(0);
   assert.equal(last(), 'resolved');
 });
+
+test('reads that wait for a quorum do not delay a serializable read', async (t) => {
+  const { client, requests, advance } = startBurst(t);
+  for (let count = 0; count < MAX_RUNNING_CALLS; count++) track(client.get('linearizable'));
+  track(client.get('serializable', { consistency: 'serializable' }));
+  await advance(0);
+  assert.equal(requests.at(-1)!.key, 'serializable');
+});

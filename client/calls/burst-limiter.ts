@@ -9,21 +9,27 @@ import { RequestQueue } from './request-queue.ts';
 /** Enough for four full batches. It also bounds the connections while calls go singly. */
 export const MAX_RUNNING_CALLS = 512;
 
+/** Each kind has its own queue, because it can succeed while the later kinds wait, such as for a quorum. */
+export type CallKind = 'SerializableRead' | 'LinearizableRead' | 'Write';
+
 export class BurstLimiter {
-  readonly #reads = new RequestQueue(MAX_RUNNING_CALLS);
-  readonly #writes = new RequestQueue(MAX_RUNNING_CALLS);
+  readonly #queues: Readonly<Record<CallKind, RequestQueue>> = {
+    SerializableRead: new RequestQueue(MAX_RUNNING_CALLS),
+    LinearizableRead: new RequestQueue(MAX_RUNNING_CALLS),
+    Write: new RequestQueue(MAX_RUNNING_CALLS),
+  };
   #responseCount = 0;
 
   noteResponse(): void {
     this.#responseCount++;
   }
 
-  run<T>(isWrite: boolean, { budget, signal }: RunningCall, start: () => Promise<T>): Promise<T> {
+  run<T>(kind: CallKind, { budget, signal }: RunningCall, start: () => Promise<T>): Promise<T> {
     const responseCount = this.#responseCount;
     const admit = () => {
       budget.recordAdmission(performance.now(), this.#responseCount > responseCount);
       return start();
     };
-    return (isWrite ? this.#writes : this.#reads).run(admit, { signal, timeoutMs: budget.timeouts.call.durationMs });
+    return this.#queues[kind].run(admit, { signal, timeoutMs: budget.timeouts.call.durationMs });
   }
 }

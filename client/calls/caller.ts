@@ -116,7 +116,8 @@ export class Caller {
     try {
       // Locks and leases have queues of their own, and must not wait behind the application's burst.
       if (request.isBatchable !== true || onFailure !== undefined || isEstablished) return await start();
-      return await this.#bursts.run(call.isWrite, running, start);
+      const readKind = request.needsPrimary === true ? 'LinearizableRead' : 'SerializableRead';
+      return await this.#bursts.run(call.isWrite ? 'Write' : readKind, running, start);
     } catch (error) {
       // The work repeats this call. No attempt has reported the error if it came from a login or the only attempt.
       if (isEstablished && isProxyError(error)) this.#options.onRetry(error as QuorateError);
