@@ -3,7 +3,6 @@
 /** Tests that waiting calls make progress after outages and with few connections. The clock is simulated. */
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { clearInterval, setInterval } from 'node:timers';
 import { setImmediate } from 'node:timers/promises';
 import { startTestApi } from '../../node/http-api/testing/start-test-api.ts';
 import { pick, randomFrom } from '../../node/raft/testing/random.ts';
@@ -33,13 +32,7 @@ const STEP_MS = 100;
 const ITERATIONS_PER_STEP = 20;
 
 async function start(t: TestContext, connections: number, options: Partial<ClientOptions> = {}) {
-  // The member's stop waits for pending writes with a timer, so time must pass during that hook.
-  let ticker: NodeJS.Timeout;
-  t.after(() => {
-    ticker = setInterval(() => time.advance(STEP_MS), 1);
-  });
   const { url, member } = await startTestApi(t);
-  t.after(() => clearInterval(ticker));
   // The member's clock must not go backward.
   const startMs = performance.now();
   const time = mockTime(t);

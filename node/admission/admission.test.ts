@@ -8,7 +8,7 @@ test('background work rests only if clients have started requests since its last
   const rest = t.mock.fn(async () => {});
   t.mock.method(admission.scheduler, 'throttle', () => rest);
   const restsAfterStep = async (): Promise<number> => {
-    await admission.yieldingToClients(async () => {});
+    await admission.throttleForClients()();
     return rest.mock.callCount();
   };
   assert.equal(await restsAfterStep(), 0);

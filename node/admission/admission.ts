@@ -86,15 +86,14 @@ export class Admission {
     return request;
   }
 
-  /** Runs a step of background work, and then rests if clients have started requests since the last rest. */
-  async yieldingToClients<T>(step: () => Promise<T>): Promise<T> {
+  /** Like `Scheduler.throttle`, but the work rests only if clients have started requests since its last rest. */
+  throttleForClients(): () => Promise<void> {
     const rest = this.scheduler.throttle();
-    const result = await step();
-    if (this.#lastRequestId !== this.#yieldedRequestId) {
+    return async () => {
+      if (this.#lastRequestId === this.#yieldedRequestId) return;
       this.#yieldedRequestId = this.#lastRequestId;
       await rest();
-    }
-    return result;
+    };
   }
 
   onRequestEnd(listener: (request: ClientRequest) => void): void {

@@ -63,7 +63,7 @@ export type LifecycleDependencies = {
 export type LifecycleHooks = {
   readonly callHandlers: LeaderCallHandlers;
   readonly scheduler: Scheduler;
-  readonly yieldingToClients: Admission['yieldingToClients'];
+  readonly throttleForClients: Admission['throttleForClients'];
   readonly cacheCapacityBytes: () => number;
   /** The state has changed, so waiting calls must check their conditions again. */
   changed(): void;
@@ -236,7 +236,7 @@ export class Lifecycle {
       observer,
       callHandlers: this.#hooks.callHandlers,
       scheduler: this.#hooks.scheduler,
-      yieldingToClients: this.#hooks.yieldingToClients,
+      throttleForClients: this.#hooks.throttleForClients,
       cacheCapacityBytes: this.#hooks.cacheCapacityBytes,
       acceptsHandover: () =>
         acceptsHandover([...listFaults(this.#phase), ...(options.isDraining?.() ? [DRAINING] : [])]),

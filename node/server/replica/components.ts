@@ -49,7 +49,7 @@ export type ComponentDependencies = {
   readonly network: Network;
   readonly clock: Clock;
   readonly scheduler: Scheduler;
-  readonly yieldingToClients: Admission['yieldingToClients'];
+  readonly throttleForClients: Admission['throttleForClients'];
   /** The current capacity of the store's range cache, which follows the memory limit and memory pressure. */
   readonly cacheCapacityBytes: () => number;
   /** Returns uniform random numbers in [0, 1). */
@@ -139,7 +139,7 @@ function diskParts(
       clock,
       observer,
       storeOptions: storeOptions(options),
-      yieldingToClients: given.yieldingToClients,
+      throttleForClients: given.throttleForClients,
       recordConfiguration: (configuration) => log.recordConfiguration(configuration),
       events: loop,
     },

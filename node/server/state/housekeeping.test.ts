@@ -23,7 +23,7 @@ async function reclaimsAfter(commands: readonly Command[], elapsedMs = 3_600_000
   const housekeeping = new Housekeeping({
     clock,
     observer: silentObserver,
-    yieldingToClients: (step) => step(),
+    throttleForClients: () => async () => {},
     store: () => subject.store,
     engine: () => subject.engine,
     freeBytes: async () => 1e9,
@@ -58,7 +58,7 @@ test('deleted keys are reclaimed without a history compaction, and both kinds of
   const housekeeping = new Housekeeping({
     clock: new ManualClock(),
     observer: { ...silentObserver, log: (_level, event, fields) => logged.push({ event, ...fields }) },
-    yieldingToClients: (step) => step(),
+    throttleForClients: () => async () => {},
     store: () => subject.store,
     engine: () => subject.engine,
     freeBytes: async () => 1e9,
@@ -72,4 +72,28 @@ test('deleted keys are reclaimed without a history compaction, and both kinds of
     { event: 'space_reclaimed', scope: 'keys', duration_ms: 0 },
     { event: 'compaction_finished', revision: 1002, erased_events: 1000, duration_ms: 0 },
   ]);
+});
+
+test('the cache fill rests only while work remains, and a stop does not wait for the rest', async (t) => {
+  const { store, engine } = await StoreUnderTest.create();
+  const step = t.mock.method(store.background, 'loadCacheStep', async () => false);
+  const rest = t.mock.fn(() => new Promise<void>(() => {}));
+  const housekeeping = new Housekeeping({
+    clock: new ManualClock(),
+    observer: silentObserver,
+    throttleForClients: () => rest,
+    store: () => store,
+    engine: () => engine,
+    freeBytes: async () => 1e9,
+    fatal: (error) => assert.fail(String(error)),
+  });
+  const restsAfterTick = async (): Promise<number> => {
+    housekeeping.tick(false);
+    await turn();
+    return rest.mock.callCount();
+  };
+  assert.equal(await restsAfterTick(), 0);
+  step.mock.mockImplementation(async () => true);
+  assert.equal(await restsAfterTick(), 1);
+  await housekeeping.hold();
 });

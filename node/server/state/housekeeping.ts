@@ -10,7 +10,7 @@ import { SpaceReclaimer, type SpaceReclaimerDependencies } from '../disk/space-r
 export type HousekeepingDependencies = SpaceReclaimerDependencies & {
   /** The current store, or null if there is none. */
   readonly store: () => Store | null;
-  readonly yieldingToClients: Admission['yieldingToClients'];
+  readonly throttleForClients: Admission['throttleForClients'];
 };
 
 /** One kind of background work. Its runs do not overlap. */
@@ -26,10 +26,7 @@ export class Housekeeping {
     step: (store) => store.background.indexKeysStep(store.thresholds.rowsPerStep),
     underWay: null,
   };
-  readonly #loading: Work = {
-    step: (store) => this.#deps.yieldingToClients(() => store.background.loadCacheStep(store.thresholds.rowsPerStep)),
-    underWay: null,
-  };
+  readonly #loading: Work = { step: (store) => this.#loadAndRest(store), underWay: null };
   readonly #settling: Work = { step: (store) => store.background.settleStep(KEYS_PER_SETTLE_STEP), underWay: null };
   readonly #erasing: Work = {
     step: async (store) => {
@@ -56,6 +53,7 @@ export class Housekeeping {
 
   /** The history compaction in progress. */
   #compaction: { readonly startedMs: number; erasedEvents: number } | null = null;
+  #endRest: (() => void) | null = null;
 
   constructor(dependencies: HousekeepingDependencies) {
     this.#deps = dependencies;
@@ -97,12 +95,24 @@ export class Housekeeping {
   /** Pauses all work until `resume`. Resolves when none is in progress, so that the engine can be closed. */
   async hold(): Promise<void> {
     const reclaimerRests = this.#reclaimer.hold();
+    this.#endRest?.();
     for (const { underWay } of [this.#erasing, this.#indexing, this.#loading, this.#settling]) await underWay;
     await reclaimerRests;
   }
 
   resume(): void {
     this.#reclaimer.resume();
+  }
+
+  async #loadAndRest(store: Store): Promise<boolean> {
+    const rest = this.#deps.throttleForClients();
+    if (!(await store.background.loadCacheStep(store.thresholds.rowsPerStep))) return false;
+    if (this.#reclaimer.isHeld) return true;
+    await new Promise<void>((resolve) => {
+      this.#endRest = resolve;
+      void rest().then(resolve);
+    });
+    return true;
   }
 
   #run(work: Work): Promise<void> {
