@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
+import { setImmediate } from 'node:timers/promises';
 import fc from '../../test/fast-check.ts';
 import { StoreError } from './commands/errors.ts';
 import { rangeOf } from './commands/range-of.ts';
@@ -119,6 +120,8 @@ test('the store matches a naive model across compaction and restarts', async () 
           assert.deepEqual(await rangeOrRefusal(store, range), withoutMessages(model.range(range)));
         }
       }
+      // A batch of point reads releases its view just after its last response.
+      await setImmediate();
       assert.equal(subject.engine.openSnapshots, 0);
     }),
     { numRuns: 150 },

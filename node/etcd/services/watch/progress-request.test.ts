@@ -61,7 +61,7 @@ function openStream(t: TestContext) {
   const member = {
     admission,
     auth: () => ({ isEnabled: false }),
-    watch: async () => watches.at(-1),
+    perform: async () => watches.at(-1),
   };
   const etcd = { header: (revision = store.revision) => ({ revision }), member, memberOf: () => member };
   const call = { onAbort: (abort: () => void) => t.after(abort), request: { client: testClient(admission) } };

@@ -23,7 +23,7 @@ test('a failed stream leaves no watches open for its queued create requests', as
   const member = {
     admission,
     auth: () => ({ isEnabled: false }),
-    watch: async () => {
+    perform: async () => {
       const isFirst = open.size === 0;
       const watch = {
         revision: 1,
