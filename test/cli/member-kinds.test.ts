@@ -49,6 +49,7 @@ const steps: Readonly<Record<string, Example | ((context: Context) => Promise<vo
   rewind: ['a/1 --to=2 --yes', /revision 5/],
   revert: ['4 a/1', /nothing to change/],
   del: ['b', /^deleted 1/],
+  increment: ['visits 5', /^5\n$/],
   compact: ['3', /3/],
   'lease grant': ['600 --id=77', /77/],
   'lease keep-alive': ['77 --once', /600/],
