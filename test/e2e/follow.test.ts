@@ -1,6 +1,6 @@
 // @test {"releaseOnly": true}
 
-/** Tests a standby cluster and the switchover to it. */
+/** Tests a standby cluster and the switchover and failover to it. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ApiKeyValue } from '../../client/api/keys.ts';
@@ -8,8 +8,10 @@ import { eventually } from './kubectl.ts';
 import {
   changeSpec,
   createCluster,
+  isConditionTrue,
   isSettled,
   manifest,
+  podsOf,
   type RaftClusterUnderTest,
   readMember,
   runInMember,
@@ -20,19 +22,10 @@ import {
 
 test('a standby follows a cluster under write load, and has all acknowledged writes after the switchover', async (t) => {
   const first = await useNamespace(t);
-  const { kubectl } = first;
   await createCluster(first, { replicas: 1 });
   const traffic = await startTraffic(first, { members: 1 });
 
-  const standby = { ...first, name: 'standby' };
-  const follow = { endpoints: [`http://db.${kubectl.namespace}.svc:2379`], secretName: 'db-admin-token' };
-  await kubectl.apply(manifest('standby', { replicas: 1, bootstrap: { follow } }));
-  await untilCluster(standby, 'it to follow', ({ status }) => status?.follow?.state === 'Following');
-  await untilCluster(standby, 'its copy to be complete', ({ status }) =>
-    status.conditions.some(
-      ({ type, status: is }: { type: string; status: string }) => type === 'Ready' && is === 'True',
-    ),
-  );
+  const standby = await createStandby(first);
   const written = await countWrites(first);
   await eventually('later writes to arrive', 60_000, async () => (await countWrites(standby)) > written);
   assert.equal(await put(standby), 409);
@@ -49,12 +42,49 @@ test('a standby follows a cluster under write load, and has all acknowledged wri
   );
   await untilCluster(standby, 'the marking Job to succeed', ({ status }) => status.follow.markSourceBy === undefined);
   await isSettled(standby);
+  await untilFollowerRemoved(standby);
+});
+
+test('after a failover, the follower stays until it has fenced the returning source', async (t) => {
+  const source = await useNamespace(t);
+  const { kubectl } = source;
+  await createCluster(source, { replicas: 1 });
+  const standby = await createStandby(source);
+  await changeSpec(source, { replicas: 0 });
+  await eventually('the source to stop', 120_000, async () => (await podsOf(source)).length === 0);
+
+  const failover = ['quorate', 'follow', '--failover', '--yes', '--token-file', '/etc/quorate/admin/token'];
+  await kubectl.run(['exec', 'standby-0', '--', ...failover]);
+  assert.equal(await put(standby), 200);
+  await untilCluster(standby, 'it to take over', ({ status }) => status.follow.state === 'TakenOver');
+  assert.equal((await isSettled(standby)).status.follow.awaitsFence, true);
+  assert.notEqual(await kubectl.get('deployment', 'standby-follower'), null);
+
+  await changeSpec(source, { replicas: 1 });
+  await untilCluster(standby, 'the fence', ({ status }) => status.follow.awaitsFence === undefined, 240_000);
+  assert.equal(await put(source), 409);
+  assert.equal(await put(standby), 200);
+  await untilFollowerRemoved(standby);
+  assert.match(await kubectl.run(['get', 'events', '--field-selector=reason=SourceFenced']), /has fenced cluster/);
+});
+
+async function createStandby(source: RaftClusterUnderTest): Promise<RaftClusterUnderTest> {
+  const { kubectl } = source;
+  const standby = { ...source, name: 'standby' };
+  const follow = { endpoints: [`http://db.${kubectl.namespace}.svc:2379`], secretName: 'db-admin-token' };
+  await kubectl.apply(manifest('standby', { replicas: 1, bootstrap: { follow } }));
+  await untilCluster(standby, 'it to follow', ({ status }) => status?.follow?.state === 'Following');
+  await untilCluster(standby, 'its copy to be complete', (now) => isConditionTrue(now, 'Ready'));
+  return standby;
+}
+
+async function untilFollowerRemoved({ kubectl }: RaftClusterUnderTest): Promise<void> {
   await eventually(
-    'the pod that followed to go',
+    'the follower to be removed',
     60_000,
     async () => (await kubectl.get('deployment', 'standby-follower')) === null,
   );
-});
+}
 
 /** The number of traffic writes in a cluster. The traffic keeps counters in its own keys, next to its lock. */
 async function countWrites(cluster: RaftClusterUnderTest): Promise<number> {
