@@ -62,9 +62,7 @@ test('a cluster is restored in place to a time, and the printed command undoes t
   assert.equal((await claimUids(cluster)).filter((uid) => claims.includes(uid)).length, 1, 'only the backups stay');
   const { status } = await isSettled(cluster, SETTLES_WITHIN_MS);
   await assert.rejects(cluster.kubectl.run(['exec', 'db-0', '--', 'quorate', 'get', 'orders/1']), /authentication/);
-  await eventually('a backup of the new cluster', 120_000, async () =>
-    (await cluster.kubectl.list('raftbackups')).some((one) => one.status?.clusterID === status.clusterID),
-  );
+  await untilBackedUp(cluster);
 
   const formerId = undo.split(' ')[1]!;
   assert.match(
@@ -102,6 +100,8 @@ test('a cluster is restored without a quorum, and comes back from its manifests 
   );
   const restored = await restore(cluster, '--skip-last-backup');
   assert.equal(restored.code, 0, restored.stderr);
+  // The archived log starts at the first backup, so it lacks earlier writes.
+  await untilBackedUp(cluster);
   const second = await nextWrite(cluster);
   assert.ok((await keysOf(cluster)).includes(first.key));
   await untilArchived(cluster, second);
@@ -169,6 +169,13 @@ function nextWrite(cluster: RaftClusterUnderTest): Promise<Write> {
 
 async function keysOf({ kubectl }: RaftClusterUnderTest): Promise<readonly string[]> {
   return (await kubectl.run(['exec', 'application', '--', 'quorate', 'ls', 'orders/', '--timeout=1m'])).split('\n');
+}
+
+async function untilBackedUp(cluster: RaftClusterUnderTest): Promise<void> {
+  const { clusterID } = (await readCluster(cluster)).status;
+  await eventually('a backup of the new cluster', 120_000, async () =>
+    (await cluster.kubectl.list('raftbackups')).some(({ status }) => status?.clusterID === clusterID),
+  );
 }
 
 async function untilArchived(cluster: RaftClusterUnderTest, { key }: Write): Promise<void> {
