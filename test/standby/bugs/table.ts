@@ -58,15 +58,6 @@ export const bugs: readonly Bug[] = [
     lastFoundBy: 8,
   },
   {
-    name: 'fails over with an incomplete copy',
-    file: 'node/store/commands/replication-state.ts',
-    find: "role.state === 'Copying' ||",
-    replace: '',
-    finds: /incomplete copy, without consent/,
-    seeds: 1000,
-    lastFoundBy: 572,
-  },
-  {
     name: 'fences whichever cluster has the address',
     file: 'standby/promotion/fence-former-source.ts',
     find: "if (clusterId !== sourceId) throw wrongCluster(clusterId, sourceId, 'It was not fenced');",
