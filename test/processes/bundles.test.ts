@@ -117,8 +117,10 @@ test('the servers load from their code caches at any memory limit, and a member 
     return spawnSync(process.execPath, ['--require', tracer, main, ...args], { env, encoding: 'utf8' }).stdout;
   };
   const withFlags = /^rejected: false\n--heap-growing-percent.*--retain-maps/s;
-  assert.match(trace('1GiB', 'node', '--election-timeout=none'), withFlags);
+  // A data directory below a file stops the member once it has loaded.
+  const node = ['node', '--name=m1', `--data-dir=${tracer}/data`];
+  assert.match(trace('1GiB', ...node), withFlags);
   assert.match(trace('512MiB', 'etcd', `--data-dir=${tracer}/data`, `--log-outputs=${tracer}/log`), withFlags);
-  assert.equal(trace('256MiB', 'node', '--election-timeout=none'), 'rejected: false\n');
+  assert.match(trace('256MiB', ...node), /^rejected: false\n(?!--)/);
   assert.match(trace('512MiB', 'operator', '--help'), /^rejected: false\n/);
 });
