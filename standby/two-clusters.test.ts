@@ -6,6 +6,7 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { RETRY_AGE_HEADER } from '../client/api/headers.ts';
+import { markAsShareable } from '../client/calls/shared-fetch.ts';
 import { AuthApi } from '../client/gateway/auth-api.ts';
 import { type Client, createClient } from '../client/index.ts';
 import { operation } from '../client/keys/transaction.ts';
@@ -71,7 +72,7 @@ test('a standby refuses the reads of a batch too', async (t) => {
     if (response.ok && response.url.endsWith('/v1/batch')) batches.push(response.url);
     return response;
   };
-  const client = createClient({ endpoints, fetch: recording });
+  const client = createClient({ endpoints, fetch: markAsShareable(recording) });
   await client.get('k', { consistency: 'serializable' });
   const reads = ['get', 'get of a new key', 'txn', 'get', 'txn'].map((name) => READS[name]!(client));
   assert.ok((await Promise.all(reads)).every(Boolean));
