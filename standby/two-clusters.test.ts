@@ -155,10 +155,13 @@ test('after a promotion, a member does not apply a waiting write whose client ha
   await promote();
   const socket = connect(standby.port, '127.0.0.1');
   await once(socket, 'connect');
+  await until(() => standby.member.admission.requests.size === 0);
+  const ended = t.mock.fn();
+  standby.member.admission.onRequestEnd(ended);
   // The member runs in this process, so it reads the request only after the connection is closed.
   socket.write('PUT /v1/kv/k HTTP/1.1\r\nHost: m1\r\nIdempotency-Key: abandoned\r\nContent-Length: 1\r\n\r\nv');
   socket.destroy();
-  await until(() => standby.observed.filter((request) => request.startsWith('PUT /v1/kv/')).length === 2);
+  await until(() => ended.mock.callCount() > 0);
   await admin.put('k', 'later');
   assert.equal((await admin.get('k'))?.version, 2);
 });
