@@ -121,6 +121,6 @@ test('the servers load from their code caches at any memory limit, and a member 
   const node = ['node', '--name=m1', `--data-dir=${tracer}/data`];
   assert.match(trace('1GiB', ...node), withFlags);
   assert.match(trace('512MiB', 'etcd', `--data-dir=${tracer}/data`, `--log-outputs=${tracer}/log`), withFlags);
-  assert.match(trace('256MiB', ...node), /^rejected: false\n(?!--)/);
+  assert.equal(trace('256MiB', ...node), 'rejected: false\n');
   assert.match(trace('512MiB', 'operator', '--help'), /^rejected: false\n/);
 });
