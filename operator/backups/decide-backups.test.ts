@@ -423,3 +423,13 @@ test('a run that was restored unfinished waits for the cluster ID, instead of fa
   ]);
   assert.deepEqual(kinds(decide([restored], nowMs, {}, adopted)), ['Start saved']);
 });
+
+test('the first backup after a quorum recovery waits for the survivor, because a failure would not be repeated', () => {
+  const runs = [runOf('old', verified(nowMs))];
+  const { summary } = decide(runs);
+  const during = (step: 'Recovering' | 'WipingOthers'): string[] => {
+    const quorumRecovery = { nonce: 'n', survivors: ['db-0'], lost: ['db-1', 'db-2'], step, since: '' };
+    return kinds(decide(runs, nowMs + 120_000, {}, { clusterID: 'ff', quorumRecovery, backup: summary! }));
+  };
+  assert.deepEqual([during('Recovering'), during('WipingOthers')], [[], ['Schedule db-20260310-1202']]);
+});

@@ -160,6 +160,8 @@ function blockerOf(cluster: RaftCluster): string | null {
   if (isSuspended(cluster)) return `RaftCluster ${name} is paused`;
   const excluded = findStateRefusal('Backup', cluster);
   if (excluded !== null) return `RaftCluster ${name} ${excluded}`;
+  // The status has the new cluster ID before the survivor has. If the first backup failed, no log would be archived.
+  if (status.quorumRecovery?.step === 'Recovering') return `RaftCluster ${name} is recovering its quorum`;
   const reason = status.conditions?.find(({ type }) => type === 'Ready')?.reason;
   const isCopying = reason === 'AwaitingSource' || reason === 'CopyingSource';
   return isCopying ? `RaftCluster ${name} is a standby without a complete copy of its source` : null;
