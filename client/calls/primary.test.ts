@@ -19,6 +19,9 @@ const RESPONSES = {
   leaderless: () => refuse('no_leader', 'no_leader', 503),
   busy: () => refuse('overloaded', 'overloaded', 429),
   promoted: () => refuse('retry_unsafe'),
+  badGateway: () => new Response('<html>', { status: 502 }),
+  unrouted: () => new Response('<html>', { status: 404 }),
+  throttled: () => new Response('<html>', { status: 429 }),
   down: (): Response => {
     throw new TypeError('fetch failed', { cause: { code: 'ECONNREFUSED' } });
   },
@@ -87,6 +90,18 @@ test('a command falls back to a standby beside a member that cannot serve, but w
   for (const kind of ['down', 'parked', 'leaderless'] as const)
     assert.deepEqual(await readBeside([kind]), ['http://member:2'], kind);
   assert.deepEqual(await readBeside(['busy', 'primary']), []);
+});
+
+test("a command falls back to a standby beside a proxy without a member, but not beside a proxy's rate limit", async () => {
+  const readBefore = async (other: Kind): Promise<string[]> => {
+    const reported: string[] = [];
+    const { client } = connect([['standby', 'primary'], [other]], { onStandbyRead: (one) => reported.push(one) });
+    await client.count();
+    return reported;
+  };
+  for (const kind of ['badGateway', 'unrouted'] as const)
+    assert.deepEqual(await readBefore(kind), ['http://member:1'], kind);
+  assert.deepEqual(await readBefore('throttled'), []);
 });
 
 test('a change of the replication state is not repeated at other members', async () => {

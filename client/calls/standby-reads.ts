@@ -3,6 +3,7 @@ import { PRIMARY_PARAMETER } from '../api/headers.ts';
 import { QuorateError, type QuorateErrorCode } from '../errors.ts';
 import type { Request } from './http-request.ts';
 import { isNotPrimary } from './primary.ts';
+import { isFromProxy, isOutage } from './retry.ts';
 
 /** The part of `ClientOptions` that concerns standbys. */
 export type StandbyOptions = {
@@ -21,6 +22,11 @@ const OUT_OF_SERVICE: ReadonlySet<QuorateErrorCode> = new Set([
   'stopping',
   'no_leader',
 ]);
+
+/** A proxy responds in the place of a member that it cannot reach. Its rate limit says nothing about the member. */
+function isOutOfService(error: QuorateError): boolean {
+  return isFromProxy(error) ? error.status !== 429 && isOutage(error, true) : OUT_OF_SERVICE.has(error.code);
+}
 
 export class StandbyReads {
   readonly #options: StandbyOptions;
@@ -66,8 +72,7 @@ export class StandbyReads {
       return false;
     }
     const errorOf = (one: string) => (one === endpoint ? error : earlier.get(one));
-    const mayBePrimary = (last?: QuorateError) =>
-      last === undefined || !(isNotPrimary(last) || OUT_OF_SERVICE.has(last.code));
+    const mayBePrimary = (last?: QuorateError) => last === undefined || !(isNotPrimary(last) || isOutOfService(last));
     if (endpoints.map(errorOf).some(mayBePrimary)) return false;
     const refusing = endpoints.filter((one) => isNotPrimary(errorOf(one)));
     for (const one of refusing) this.#fallbacks.add(one);
