@@ -7,8 +7,10 @@ export type ErrorsOf = (value: unknown, part?: unknown) => readonly ErrorObject[
 
 type Finding = Mismatch & { readonly keyword: string };
 
-export function mismatchesOf(errorsOf: ErrorsOf, value: unknown): Mismatch[] {
-  return findingsOf(errorsOf(value), errorsOf);
+/** @param hasDynamicRef such a reference has another target in an alternative that is validated alone, so all count */
+export function mismatchesOf(errorsOf: ErrorsOf, value: unknown, hasDynamicRef: boolean): Mismatch[] {
+  const errors = errorsOf(value);
+  return hasDynamicRef ? errors.map(describe) : findingsOf(errors, errorsOf);
 }
 
 /**

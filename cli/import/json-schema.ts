@@ -47,9 +47,10 @@ const WIDER_FORMATS: Record<string, (text: string) => boolean> = {
 /** @throws {UserError} if the schema cannot be used */
 export function compileJsonSchema(file: SchemaFile): FileSchema {
   const errorsOf = compile(file);
+  const hasDynamicRef = /"\$(?:dynamic|recursive)Ref"/.test(file.text);
   return async (value) => {
     try {
-      return mismatchesOf(errorsOf, value);
+      return mismatchesOf(errorsOf, value, hasDynamicRef);
     } catch (error) {
       if (!(error instanceof RangeError)) throw error;
       throw new UserError(`${file.name} refers to itself without end: correct its $ref`);

@@ -148,3 +148,14 @@ test('a value that matches two alternatives of oneOf has one error', async () =>
     message: 'f.yaml: the top level must match exactly one schema in oneOf',
   });
 });
+
+test('a union with a dynamic reference keeps the errors of its alternatives', async () => {
+  const node = { $dynamicRef: '#node' };
+  const treeOf = (...anyOf: object[]) => ({ $dynamicAnchor: 'node', required: ['name'], properties: { a: { anyOf } } });
+  const missing = /must have required property 'name'/;
+  await assert.rejects(
+    check('name: x\na: {b: {c: 1}}', treeOf({ type: 'null' }, { properties: { b: node } })),
+    missing,
+  );
+  await assert.rejects(check('name: x\na: {b: 1}', treeOf({ type: 'null' }, node)), missing);
+});
