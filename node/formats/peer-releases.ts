@@ -5,5 +5,11 @@ export const OLDEST_PEER_RELEASE = '0.13.0';
 
 /** False for a version that is not a release number, such as that of a custom build. */
 export function isReleaseTooOld(version: string): boolean {
-  return /^\d+\.\d+\.\d+/.test(version) && version.localeCompare(OLDEST_PEER_RELEASE, 'en', { numeric: true }) < 0;
+  const oldest = numbersOf(OLDEST_PEER_RELEASE);
+  const differences = numbersOf(version).map((number, at) => number - oldest[at]!);
+  return (differences.find((difference) => difference !== 0) ?? 0) < 0;
+}
+
+function numbersOf(version: string): number[] {
+  return /^(\d+)\.(\d+)\.(\d+)/.exec(version)?.slice(1).map(Number) ?? [];
 }
