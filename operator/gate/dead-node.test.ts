@@ -12,10 +12,12 @@ import {
   settledOf,
   startMs,
   volumeOf,
+  votersSet,
 } from '../observe/testing/healthy.ts';
 import type { NodeView, Observed, ObservedInstance, PodView, SuccessorNeed } from '../observe/types.ts';
 import { isoTime, viewOf } from '../view/cluster-view.ts';
 import { isLossConfirmed, trackNoContact } from '../view/dead-node.ts';
+import { deadNodeBlocker } from './dead-node.ts';
 import { checkSafety } from './gate.ts';
 
 type Situation = {
@@ -99,6 +101,16 @@ const kept: Readonly<Record<string, readonly [Situation, RegExp]>> = {
   ],
   'another voter lags': [{ leader: { last_index: 9000 } }, /needs a healthy quorum/],
   'its claim has another owner': [{ instance: { volume: volumeOf(2, { ownerUid: null }) } }, /may delete/],
+  'its claim is retained': [{ instance: { volume: volumeOf(2, { isReleased: true }) } }, /may delete/],
+  'its claim has lost its annotations': [{ instance: { volume: volumeOf(2, { incarnation: null }) } }, /may delete/],
+  'only the deletion of another claim is tested': [
+    { observed: { claimDeletions: [{ name: 'data-db-1', refusal: null }] } },
+    /may delete \(not checked yet\)/,
+  ],
+  'only the successor of another member is checked': [
+    { observed: { successors: [{ name: 'db-1', lacks: null }] } },
+    /needs another ready node/,
+  ],
   'a policy protects its claim': [{ observed: dryRun('denied') }, /may delete \(denied\)/],
   'the deletion of its claim is untested': [{ observed: { claimDeletions: [] } }, /may delete/],
   'its pod is younger than the delay': [{ pod: { createdMs: startMs - 899_000 } }, /has not elapsed/],
@@ -219,4 +231,59 @@ test('with the policy Retain, only a claim that is known to be empty is deleted'
   };
   assert.equal(findAction('i2'), 'DeleteVolume');
   assert.equal(findAction(null), undefined, 'the claim may have lost its annotations');
+});
+
+function blockerOf(situation: Situation): string | null {
+  const view = observe(situation);
+  return deadNodeBlocker(view, view.instances[2]!);
+}
+
+test('only a member whose own disk is movable need not wait for the other voters to run for the whole delay', () => {
+  const blockerWith = (movable: string) => {
+    const successors = ['db-1', 'db-2'].map((name) => ({ name, lacks: null, isMovable: name === movable }));
+    return blockerOf({ follower: { advancedMs: startMs }, observed: { successors } });
+  };
+  assert.equal(blockerWith('db-2'), null);
+  assert.equal(blockerWith('db-1'), 'spec.healing.deadNodeAfterSeconds has not elapsed since the other voters started');
+});
+
+test('a claim that is already terminating needs no dry run, and a surplus member needs no successor', () => {
+  assert.equal(blockerOf({ ...unclaimed, observed: { claimDeletions: [] } }), null);
+  const status = { target: { replicas: 2, readReplicas: 0, generation: 1 } };
+  assert.equal(blockerOf({ status, observed: lacking('Volume') }), null);
+});
+
+test('a member on a dead node is kept while its successor would get a failed template', () => {
+  const failedTemplate = { hash: 'next', reason: 'ImagePullBackOff', message: 'no image' };
+  const sets = { Voters: { ...votersSet, templateHash: 'next' }, Readers: null };
+  assert.equal(
+    blockerOf({ status: { failedTemplate }, observed: { sets, templateHashes: { Voters: 'next', Readers: 'next' } } }),
+    'spec.healing.deadNodeAfterSeconds needs a pod template that works',
+  );
+});
+
+test('a pod is not force-deleted without a quorum, or if it runs on no node', () => {
+  const { pod, instance } = strand();
+  const unscheduled = {
+    pod: { ...pod, createdMs: 0 },
+    instance: { volume: { ...instance!.volume!, isTerminating: true } },
+  };
+  for (const situation of [
+    { ...unclaimed, observed: { configuration: null } },
+    { ...removed, ...unscheduled },
+  ])
+    assert.equal(checkSafety(observe(situation), forced), 'pod db-2 is not force-deleted: it may still run a member');
+});
+
+test('the plan names what the successor lacks', () => {
+  for (const [need, advice] of [
+    ['StorageInformation', /StorageClasses \(rbac\.nodes\)$/],
+    ['ZoneWithoutQuorum', /not to put a quorum into one zone$/],
+    ['ZoneSpread', /a required zone spread/],
+    ['LargerNode', /large enough for spec\.resources$/],
+    ['Volume', /a provisioner or an Available PersistentVolume/],
+    ['DelayedBinding', /check volumeBindingMode and claimRef/],
+    ['UncontestedVolume', /may take the spare ones$/],
+  ] as const)
+    assert.match(blockerOf({ observed: lacking(need) })!, advice);
 });

@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { ApiStatus } from '../../client/api/status.ts';
 import type { RaftClusterSpecInput, RaftClusterStatus } from '../api/types.ts';
 import { unlessBlocked } from '../decide/blocked-actions.ts';
 import { decide } from '../decide/decide.ts';
@@ -15,6 +16,7 @@ import {
   podOf,
   reportedStatusOf,
   settledOf,
+  startMs,
   volumeOf,
   votersSet,
 } from '../observe/testing/healthy.ts';
@@ -23,7 +25,7 @@ import type { Observed, ObservedInstance } from '../observe/types.ts';
 import type { Action } from '../plan/actions.ts';
 import { action } from '../procedures/rule.ts';
 import { statusOf } from '../status/status-of.ts';
-import { viewOf } from '../view/cluster-view.ts';
+import { isoTime, viewOf } from '../view/cluster-view.ts';
 import { checkSafety } from './gate.ts';
 import { manualReplacementRefusal } from './manual-replacement.ts';
 
@@ -353,4 +355,120 @@ test('a budget protects a terminating last copy at any size, and a refused hiber
 
 test('the plan is not Steady while a pod restarts', () => {
   assert.equal(decide(viewOf(cluster(3, { 2: down(2) }))).plan.reason, 'pod db-2 is not ready yet');
+});
+
+const reporting = (ordinal: number, change: Partial<ApiStatus>): Partial<ObservedInstance> => ({
+  report: { kind: 'Responded', status: reportedStatusOf(ordinal, change) },
+});
+
+test('a removal needs a quorum that lists the member, and never takes the last voter', () => {
+  const unconfirmed = 'db-2 is not removed: no quorum confirms that it is a member';
+  for (const observed of [
+    cluster(2),
+    { ...cluster(3), configuration: null },
+    { ...cluster(3), configuration: configurationOf(2) },
+  ])
+    assert.equal(verdict(observed, remove(2)), unconfirmed);
+  assert.equal(
+    verdict(cluster(1, { 0: reporting(0, { data_directory_deleted: true }) }), remove(0)),
+    'db-0 is not replaced: db-0 is the last voter',
+  );
+});
+
+test('a learner is restarted or removed whatever the health of the voters', () => {
+  const configuration = {
+    ...configurationOf(3),
+    members: [...configurationOf(3).members, memberOf(3, { role: 'Learner' })],
+  };
+  const observed = { ...cluster(4, { 1: down(1), 2: down(2) }, { replicas: 3 }), configuration };
+  assert.equal(verdict(observed, stop(3)), 'allowed');
+  assert.equal(verdict(observed, remove(3)), 'allowed');
+});
+
+test('a scale-down awaits an unhealthy remaining voter, unless only the removal can free capacity for it', () => {
+  const unschedulable = classifyUnschedulable('3 Insufficient cpu');
+  const pending = {
+    pod: podOf(1, { isReady: false, phase: 'Pending', node: null, createdMs: 0, unschedulable }),
+    report: null,
+  };
+  const verdictAfter = (seconds: number, changes: Changes) => {
+    const members = [
+      { name: 'db-1', role: 'Follower' as const, ready: false, lostSince: isoTime(startMs - seconds * 1000) },
+    ];
+    const observed = cluster(6, { 5: { pod: null, report: null }, ...changes }, { replicas: 3 }, { members });
+    return verdict({ ...observed, configuration: configurationOf(5) }, remove(4));
+  };
+  const refusal = 'db-4 is not removed yet: the remaining voter db-1 must be healthy first';
+  assert.equal(verdictAfter(300, { 1: pending }), 'allowed');
+  assert.equal(verdictAfter(299, { 1: pending }), refusal);
+  assert.equal(
+    verdictAfter(300, { 1: pending, 5: down(5) }),
+    refusal,
+    "a removed member's pod is about to free capacity",
+  );
+  assert.equal(verdictAfter(300, { 1: { pod: null, report: null } }), refusal);
+  assert.equal(verdictAfter(300, { 1: { ...pending, pod: { ...pending.pod, unschedulable: null } } }), refusal);
+});
+
+test('a surplus voter stays until a missing voter has joined', () => {
+  const configuration = { ...configurationOf(3), members: [0, 1, 3].map((ordinal) => memberOf(ordinal)) };
+  assert.equal(
+    verdict({ ...cluster(4, {}, { replicas: 3 }), configuration }, remove(3)),
+    'db-3 is not removed yet: only 2 of the desired 3 voters would remain',
+  );
+});
+
+test('a pod that does not contribute to the quorum may stop while another voter is down', () => {
+  const fenced = podOf(2, { node: { ...podOf(2).node!, isReady: false, isOutOfService: true } });
+  for (const change of [reporting(2, { state: 'Parked', reason: 'Damaged' }), { pod: fenced }])
+    assert.equal(verdict(cluster(3, { 1: down(1), 2: change }), stop(2)), 'allowed');
+});
+
+test('a serving member restarts only once the StatefulSet controller has observed the proven template', () => {
+  const verdictWith = (isObserved: boolean) => {
+    const sets = { Voters: { ...votersSet, isObserved, proven: { hash: 'now', format: 1 } }, Readers: null };
+    return verdict({ ...cluster(3), sets, templateHashes: { Voters: 'next', Readers: 'next' } }, stop(2));
+  };
+  assert.equal(verdictWith(true), 'allowed');
+  assert.equal(verdictWith(false), 'db-2 is not restarted yet: its StatefulSet holds an unproven pod template');
+});
+
+test('without a quorum, every pod of a bootstrapped cluster keeps its ordinal', () => {
+  const shrink = (changes: Changes, status: RaftClusterStatus = {}) =>
+    verdict({ ...cluster(3, changes, {}, status), configuration: null }, scale(2));
+  assert.equal(shrink({}), 'db-2 is not stopped: it may still be a member');
+  assert.equal(shrink({ 2: { pod: null, report: null } }), 'allowed');
+  assert.equal(shrink({}, { hasFormed: undefined }), 'allowed');
+});
+
+test('scaling is checked only for the ordinals that the StatefulSet runs now', () => {
+  const alone = { Voters: { ...votersSet, start: 1, replicas: 1 }, Readers: null };
+  const keep = { kind: 'ScaleSet', set: 'Voters', replicas: 1, start: 1, resourceVersion: '1' } as const;
+  assert.equal(verdict({ ...cluster(3), sets: alone }, keep), 'allowed');
+  const endangered = cluster(1, { 0: terminating(0) }, { replicas: 0 });
+  const sets = { ...endangered.sets, Readers: { ...votersSet, replicas: 0 } };
+  assert.equal(verdict({ ...endangered, sets }, { ...keep, set: 'Readers', start: 0, replicas: 0 }), 'allowed');
+});
+
+test('a StatefulSet is deleted only by a restore that has stopped every pod', () => {
+  const deleteSet = { kind: 'DeleteSet', set: 'Voters', uid: 'set-uid', resourceVersion: '1' } as const;
+  const gone = { pod: null, report: null };
+  const verdictAt = (step: 'Stopping' | 'Deleting', changes: Changes) =>
+    verdict(cluster(2, changes, {}, { restore: { step, since: '' } }), deleteSet);
+  assert.equal(verdictAt('Deleting', { 0: gone, 1: gone }), 'allowed');
+  assert.equal(verdictAt('Deleting', { 0: gone }), 'no restore has stopped the members');
+  assert.equal(verdictAt('Stopping', { 0: gone, 1: gone }), 'no restore has stopped the members');
+});
+
+test('the refusal to remove the last lasting copy names the terminating volumes of the serving voters', () => {
+  const changes = {
+    0: terminating(0),
+    1: terminating(1),
+    2: reporting(2, { data_directory_deleted: true }),
+    3: down(3),
+  };
+  assert.match(
+    verdict(cluster(4, changes, { replicas: 3 }), remove(3)),
+    /^db-3 is not removed yet: the cluster depends on volumes data-db-0 and data-db-1, which are being deleted/,
+  );
 });

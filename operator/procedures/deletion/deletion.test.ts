@@ -4,9 +4,11 @@ import { observedCluster } from '../../actions/testing/observed.ts';
 import { finalizer } from '../../api/types.ts';
 import { decide } from '../../decide/decide.ts';
 import { configurationOf, instanceOf, podOf, volumeOf, votersSet } from '../../observe/testing/healthy.ts';
-import type { Observed } from '../../observe/types.ts';
+import type { Observed, SetView, VolumeView } from '../../observe/types.ts';
 import { viewOf } from '../../view/cluster-view.ts';
 import { isLost } from '../../view/lost-members.ts';
+import { wait } from '../rule.ts';
+import { deletion } from './deletion.ts';
 
 function deleted(change: Partial<Observed>): Observed {
   const observed = observedCluster(change);
@@ -110,4 +112,55 @@ test('remaining volumes are protected from Argo CD before the StatefulSet is del
     }),
   );
   assert.ok(released.action?.kind === 'RemoveFinalizer' && released.action.toProtect.length === 1);
+});
+
+test('nothing is written while Kubernetes orphans the resources of a protected RaftCluster', () => {
+  assert.deepEqual(
+    deletion(viewOf(heldBack({}, [finalizer, 'orphan']))),
+    wait("Kubernetes is orphaning the cluster's resources, as the deletion requested", [], { mayApply: false }),
+  );
+});
+
+test('without its finalizer, the operator leaves a deleted RaftCluster alone', () => {
+  assert.deepEqual(
+    deletion(viewOf(heldBack({}, ['example.com/other']))),
+    wait('the RaftCluster is being deleted', [], { requeueAfterMs: null, mayApply: false }),
+  );
+});
+
+/** The next step of a deletion under the reclaim policy Delete. */
+function deleting(set: Partial<SetView>, volume: Partial<VolumeView> = {}) {
+  const instances = [instanceOf(0, { volume: volumeOf(0, volume) })];
+  const { cluster, ...observed } = deleted({ instances, sets: { Voters: { ...votersSet, ...set }, Readers: null } });
+  const spec = { ...cluster.spec, storage: { ...cluster.spec.storage, reclaimPolicy: 'Delete' as const } };
+  return deletion(viewOf({ ...observed, cluster: { ...cluster, spec } }));
+}
+
+test('before the volumes are deleted, only an own StatefulSet that could start pods is scaled down', () => {
+  assert.partialDeepStrictEqual(deleting({}), { action: { kind: 'ScaleSet', set: 'Voters', replicas: 0 } });
+  for (const set of [
+    { replicas: 0 },
+    { ownerUid: 'another' },
+    { isTerminating: true },
+    { isTerminating: true, ownerUid: null },
+  ])
+    assert.partialDeepStrictEqual(deleting(set), { action: { kind: 'DisposeVolume', volume: { name: 'data-db-0' } } });
+});
+
+test("a deletion neither deletes nor awaits a volume that is terminating, retained or another's", () => {
+  for (const volume of [{ isTerminating: true }, { isReleased: true }, { ownerUid: 'another' }])
+    assert.partialDeepStrictEqual(deleting({ replicas: 0 }, volume), {
+      action: { kind: 'RemoveFinalizer', podsStay: false },
+      reason: 'its volumes are deleted',
+    });
+});
+
+test('a terminating namespace notifies only the members whose pods are stopping', () => {
+  const instances = [
+    instanceOf(0),
+    instanceOf(1, { pod: podOf(1, { deletionDueMs: 1 }) }),
+    instanceOf(2, { pod: null, report: null }),
+  ];
+  const { action } = decide(viewOf(observedCluster({ isNamespaceTerminating: true, instances })));
+  assert.deepEqual(action, { kind: 'LetStop', slots: ['db-1'] });
 });

@@ -6,6 +6,7 @@ import { decide } from '../../decide/decide.ts';
 import { clusterId, instanceOf, settledOf, volumeOf, votersSet } from '../../observe/testing/healthy.ts';
 import type { Observed, VolumeView } from '../../observe/types.ts';
 import { viewOf } from '../../view/cluster-view.ts';
+import { SOON_MS, wait } from '../rule.ts';
 import { hibernate } from './hibernate.ts';
 
 const unknown = { configuration: null, configurationError: 'nobody answers' };
@@ -50,4 +51,33 @@ test('a hibernated cluster reports no blocker, and is not polled', () => {
     viewOf(settledOf({ replicas: 0 }, status, { ...unknown, instances, sets })),
   );
   assert.deepEqual([action, plan.blockers, requeueAfterMs], [null, [], null]);
+});
+
+test('neither a hibernation nor a resume continues while the StatefulSet is missing', () => {
+  const sets = { Voters: null, Readers: null };
+  const awaited = wait('the StatefulSet is being created', [], { requeueAfterMs: SOON_MS });
+  assert.deepEqual(hibernate(viewOf(settledOf({ replicas: 0 }, {}, { sets }))), awaited);
+  assert.deepEqual(
+    hibernate(viewOf(settledOf({}, { hibernation: { replicas: 3, readReplicas: 0 } }, { sets }))),
+    awaited,
+  );
+});
+
+test('the recorded sizes include the read replicas, and the ordinals below a survivor that runs alone', () => {
+  const sets = { Voters: { ...votersSet, start: 2, replicas: 1 }, Readers: { ...votersSet, replicas: 2 } };
+  assert.partialDeepStrictEqual(hibernate(viewOf(settledOf({ replicas: 0 }, {}, { sets }))), {
+    action: { status: { hibernation: { replicas: 3, readReplicas: 2 } } },
+  });
+});
+
+test('the read replicas resume at their recorded size, or with all of their volumes', () => {
+  const sets = { Voters: votersSet, Readers: { ...votersSet, replicas: 0 } };
+  const instances = [asleep(0), { ...asleep(1), set: 'Readers', name: 'db-read-1' }] as const;
+  for (const [readReplicas, replicas] of [
+    [1, 2],
+    [3, 3],
+  ] as const) {
+    const observed = settledOf({}, { hibernation: { replicas: 3, readReplicas } }, { ...unknown, sets, instances });
+    assert.partialDeepStrictEqual(hibernate(viewOf(observed)), { action: { set: 'Readers', replicas } });
+  }
 });

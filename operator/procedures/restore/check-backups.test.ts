@@ -150,3 +150,35 @@ test('a RaftCluster that Velero restored without claims is checked after five mi
   ])
     assert.deepEqual([plan.reason, desired.mayApply], ['the RaftCluster was restored without its data', false]);
 });
+
+test('the result of the check is recorded once, also if the destination has no backups', () => {
+  const empty = { ...found, clusters: [] };
+  for (const [result, message] of [
+    [found, 'The destination has backups of this RaftCluster until Friday'],
+    [empty, 'The destination has no backups of this RaftCluster'],
+  ] as const) {
+    const backupCheck = { kind: 'Done', found: result } as const;
+    assert.deepEqual(decide(newCluster({}, undefined, { backupCheck })).action, {
+      kind: 'Record',
+      status: { existingBackups: result },
+      event: { type: 'Normal', reason: 'BackupsChecked', message },
+    });
+    assert.notEqual(decide(newCluster({}, result, { backupCheck })).plan.reason, message);
+  }
+});
+
+test('a caller that cannot run the check, such as the plugin, does not wait for it', () => {
+  assert.equal(verdictOf({}, undefined, { backupCheck: undefined }), 'Bootstrap');
+});
+
+test('an archive at another destination does not restore the only cluster with backups', () => {
+  const elsewhere = restoring({ destination: { s3: { bucket: 'elsewhere' } } });
+  assert.equal(verdictOf(elsewhere, { ...found, clusters: clusters.slice(0, 1) }), 'Stop');
+});
+
+test('a retained or blank volume does not skip the check', () => {
+  for (const change of [{ isReleased: true }, { isBlank: true }] as const) {
+    const instances = [instanceOf(0, { pod: null, report: null, volume: volumeOf(0, change) })];
+    assert.equal(verdictOf({}, found, { instances }), 'Stop');
+  }
+});

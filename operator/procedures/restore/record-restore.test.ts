@@ -4,6 +4,7 @@ import type { RaftClusterSpecInput, RaftClusterStatus } from '../../api/types.ts
 import type { FetchedSnapshot } from '../../observe/pods/fetched-snapshot.ts';
 import { clusterOf, instanceOf, observedOf, podOf } from '../../observe/testing/healthy.ts';
 import { viewOf } from '../../view/cluster-view.ts';
+import { SOON_MS, wait } from '../rule.ts';
 import { recordRestore } from './record-restore.ts';
 
 type Restore = NonNullable<RaftClusterSpecInput['bootstrap']>['restore'];
@@ -65,4 +66,20 @@ test('every kind of backup destination is reported', () => {
   ] as const) {
     assert.equal(noted({ archive: { destination } }, fetched)!.status.restored?.from, from);
   }
+});
+
+test('a snapshot on a volume is reported by its claim and path', () => {
+  const { status, event } = noted({ volume: { claimName: 'snapshots', path: 'a/db' } }, null)!;
+  assert.deepEqual(status.restored, { from: 'snapshots/a/db' });
+  assert.equal(event.message, 'The cluster starts with the snapshot, from snapshots/a/db');
+});
+
+test('a report does not count as lost while a pod is still downloading', () => {
+  const instances = [instanceOf(0), instanceOf(1, { pod: podOf(1, { phase: 'Pending' }) })];
+  const cluster = clusterOf({ bootstrap: { restore: { archive } } }, { hasFormed: undefined });
+  const view = viewOf(observedOf({ cluster, instances }));
+  assert.deepEqual(
+    recordRestore(view, view.instances),
+    wait('waiting for an initial member to report the restored revision', [], { requeueAfterMs: SOON_MS }),
+  );
 });

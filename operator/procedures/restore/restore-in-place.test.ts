@@ -10,6 +10,7 @@ import { checkSafety } from '../../gate/gate.ts';
 import {
   clusterId,
   configurationOf,
+  instanceOf,
   ledInstances,
   podOf,
   reportedStatusOf,
@@ -20,9 +21,11 @@ import {
 import type { SetView } from '../../observe/types.ts';
 import { backupJob } from '../../resources/backup-job.ts';
 import { statusOf } from '../../status/status-of.ts';
+import { externalBlocker, SOON_MS, skip, wait } from '../rule.ts';
+import { liftFence } from './fence.ts';
 import { restorer } from './objects/restorer.ts';
 import { restoreInPlace } from './restore-in-place.ts';
-import { requestedView, type Scene } from './testing/requested.ts';
+import { requestedView, type Scene, target } from './testing/requested.ts';
 
 function recorded(scene: Scene) {
   const { action } = decide(requestedView(scene));
@@ -329,4 +332,169 @@ test('with --skip-last-backup, a failed or overdue last backup is neither offere
 test('the revision of a backup in an earlier destination is not reused', () => {
   const backup = { scope: { id: 'earlier', changes: 1, earlierRevision: 5000 } };
   assert.equal(recorded({ status: { backup } })?.former?.revision, 5000);
+});
+
+const outcomeOf = (scene: Scene) => restoreInPlace(requestedView(scene));
+const waitFor = (blocker: string) => wait('the cluster is being restored', [blocker], { requeueAfterMs: SOON_MS });
+const withoutPods = ledInstances().map((instance) => ({ ...instance, pod: null, report: null }));
+const withoutLeader = ledInstances([0, { report: null }]);
+
+test('a restore is not refused for a volume or a node that cannot affect the new members', () => {
+  const onNode = (change: object) => ({ pod: podOf(1, { node: { ...podOf(1).node!, isReady: false, ...change } }) });
+  const retained = instanceOf(3, { pod: null, report: null, volume: volumeOf(3, { isReleased: true }) });
+  for (const instances of [
+    ledInstances([1, { pod: null, report: null, volume: null }]),
+    ledInstances([1, { volume: volumeOf(1, { isTerminating: true, ownerUid: null }) }]),
+    [...ledInstances(), retained],
+    ledInstances([1, onNode({ exists: false })]),
+    ledInstances([1, onNode({ isOutOfService: true })]),
+  ])
+    assert.equal(recorded({ observed: { instances } })?.step, 'Verifying');
+});
+
+test('with --skip-last-backup, members whose data differs stop without a last backup', () => {
+  const scene = { ...withFlag, observed: { comparison: { kind: 'Differs', members: [], isDecided: false } } } as const;
+  const stopping = resumed(recorded(scene), scene);
+  assert.deepEqual([stopping?.step, stopping?.former?.lastBackup], ['Stopping', undefined]);
+  assert.partialDeepStrictEqual(outcomeOf({ ...scene, status: { restore: stopping } }), {
+    action: { kind: 'ScaleSet', replicas: 0 },
+  });
+});
+
+test('a missing StatefulSet does not count as a quorum that has returned', () => {
+  const noQuorum = { ...withFlag, observed: { configuration: null } };
+  const restore = resumed(recorded(noQuorum), noQuorum);
+  const observed = { sets: { Voters: null, Readers: null } };
+  assert.deepEqual(
+    outcomeOf({ ...withFlag, status: { restore }, observed }),
+    waitFor('the members have not stopped: db-0, db-1, db-2'),
+  );
+});
+
+test('a restore pod that reports no state has not verified the target', () => {
+  for (const restorer of [null, { kind: 'Serving', url: 'http://p' }] as const)
+    assert.deepEqual(
+      outcomeOf({ step: 'Verifying', observed: { restorer } }),
+      externalBlocker('the restore pod has not started'),
+    );
+});
+
+test('at every later step, another restore pod must restore the verified timeline and revision', () => {
+  const pinned = { clusterID: clusterId, timeline: 1, revision: 7 };
+  const observed = { restorer: { kind: 'Serving', url: 'http://q', state: { ...target, pod: 'q' } } } as const;
+  for (const step of ['Fencing', 'BackingUp', 'Stopping', 'Deleting', 'Bootstrapping'] as const) {
+    const restore = requestedView({ step }).status.restore!;
+    const isPinnedAgain = (source: typeof restore.source): boolean => {
+      const status = { hasFormed: step !== 'Bootstrapping', restore: { ...restore, source } };
+      const outcome = outcomeOf({ status, observed });
+      if (outcome.kind !== 'Action' || outcome.action.kind !== 'Record') return false;
+      assert.deepEqual(outcome.action.status, { restore: { ...restore, source: pinned } });
+      return true;
+    };
+    const sources = [{ ...pinned, revision: 8 }, { ...pinned, timeline: 2 }, pinned];
+    assert.deepEqual(sources.map(isPinnedAgain), [true, true, false], step);
+  }
+});
+
+test("only this restore's own, complete fence counts as stopped writes", () => {
+  const fencing = (change: object) => {
+    const replication = { state: 'Fenced', complete: true, epoch: 1, attempt: startMs, ...change } as const;
+    const instances = withLeader({ revision: 9, following: '0000000000000001', replication });
+    return outcomeOf({ step: 'Fencing', observed: { instances, isLastBackupReady: true } });
+  };
+  assert.partialDeepStrictEqual(fencing({}), { action: { status: { restore: { step: 'BackingUp' } } } });
+  for (const change of [{ attempt: startMs - 1 }, { state: 'Following' }])
+    assert.partialDeepStrictEqual(fencing(change), { action: { change: { kind: 'Fence', attempt: startMs } } });
+});
+
+test('the fence of a switchover is not lifted', () => {
+  const replication = { state: 'Fenced', complete: true, epoch: 1, attempt: 5 } as const;
+  const liftWith = (following: string) => {
+    const view = requestedView({ step: 'Failed', observed: { instances: withLeader({ following, replication }) } });
+    return liftFence({ ...view, configuration: configurationOf(3) });
+  };
+  assert.equal(liftWith('00000000000000ff'), skip);
+  assert.partialDeepStrictEqual(liftWith('0000000000000001'), { action: { change: { kind: 'Unfence', attempt: 5 } } });
+});
+
+test('writes also stop if the last backup has finished before the fence', () => {
+  assert.partialDeepStrictEqual(outcomeOf({ step: 'Fencing', observed: { lastBackup: lastBackupAs('Proved') } }), {
+    action: { kind: 'SetFence' },
+  });
+});
+
+test('the fence needs a quorum and its leader, and the blocker suggests the flag only if it is missing', () => {
+  const problem = 'no quorum has stopped the writes';
+  for (const change of [{ configuration: null }, { instances: withoutLeader }]) {
+    const scene = { step: 'Fencing', observed: { isLastBackupReady: true, ...change } } as const;
+    assert.deepEqual(
+      outcomeOf(scene),
+      waitFor(`${problem}: to restore without a last backup, pass --skip-last-backup`),
+    );
+    assert.deepEqual(outcomeOf({ ...scene, ...withFlag }), waitFor(problem));
+  }
+});
+
+test('a verified last backup counts only if it is of this cluster, and a leader confirms the fence', () => {
+  const lastBackup = lastBackupAs('Proved');
+  const foreign = { instances: fenced(9), lastBackup: { ...lastBackup, clusterID: 'ff' } };
+  assert.equal(recorded({ step: 'BackingUp', observed: foreign })?.step, 'BackingUp');
+  const observed = { instances: withoutLeader, lastBackup };
+  assert.deepEqual(outcomeOf({ step: 'BackingUp', observed }), waitFor('no leader responds'));
+  assert.partialDeepStrictEqual(recorded({ step: 'BackingUp', observed: { ...observed, nowMs: startMs + 600_000 } }), {
+    step: 'Failed',
+    message: 'after 600 seconds (spec.progressDeadlineSeconds), no leader responds',
+  });
+});
+
+test('the members are not stopped while no pod serves the verified state', () => {
+  const restore = {
+    ...requestedView({ step: 'Stopping' }).status.restore!,
+    source: { clusterID: clusterId, ...target },
+  };
+  const scene = { status: { restore }, observed: { restorer: null } };
+  assert.deepEqual(outcomeOf(scene), waitFor('no restore pod serves the verified state'));
+  const sets = { Voters: { ...votersSet, replicas: 0 }, Readers: null };
+  assert.deepEqual(
+    outcomeOf({ ...scene, observed: { restorer: null, sets, instances: withoutPods } }),
+    waitFor('no restore pod serves the verified state'),
+  );
+});
+
+test('the deletion awaits terminating volumes, and leaves retained ones alone', () => {
+  const deleting = (volume: ReturnType<typeof volumeOf> | null) => {
+    const instances = [instanceOf(0, { pod: null, report: null, volume })];
+    return outcomeOf({ step: 'Deleting', observed: { sets: { Voters: null, Readers: null }, instances } });
+  };
+  assert.deepEqual(deleting(volumeOf(0, { isTerminating: true })), waitFor('volume data-db-0 is being deleted'));
+  for (const volume of [null, volumeOf(0, { isReleased: true })])
+    assert.partialDeepStrictEqual(deleting(volume), { action: { status: { restore: { step: 'Bootstrapping' } } } });
+});
+
+test('the status forgets everything about the deleted cluster', () => {
+  const observed = { sets: { Voters: null, Readers: null }, instances: [], configuration: null };
+  const outcome = outcomeOf({ step: 'Deleting', observed });
+  assert.ok(outcome.kind === 'Action' && outcome.action.kind === 'Record');
+  const removed = Object.entries(outcome.action.status).filter(([, value]) => value === undefined);
+  assert.equal(
+    removed.map(([field]) => field).join(' '),
+    'clusterID hasFormed founding restored members dataFormat hibernation rollout replacing leaving lastMove ' +
+      'quorumRecovery dataMismatch volumeGrowth',
+  );
+});
+
+test('a restore is done only once the new cluster has a quorum and the required authentication', () => {
+  const scene = { step: 'Bootstrapping', status: { restored: { from: 'backups' } } } as const;
+  const withAuthentication = (auth_enabled: boolean) =>
+    outcomeOf({ ...scene, spec: { authentication: 'Enabled' }, observed: { instances: withLeader({ auth_enabled }) } });
+  assert.equal(outcomeOf({ ...scene, observed: { configuration: null } }), skip);
+  assert.equal(withAuthentication(false), skip);
+  assert.partialDeepStrictEqual(withAuthentication(true), { action: { event: { reason: 'RestoreFinished' } } });
+});
+
+test('the restore pod verifies the state in an init container, which reports the result and serves nothing', () => {
+  const { spec } = restorer(requestedView({ step: 'Verifying' }).cluster, { image: 'i' })!.spec!.template;
+  const [server, verifier] = [spec!.containers[0]!, spec!.initContainers![0]!];
+  assert.deepEqual(server.args, [...verifier.args!, '--serve=2380', '--token-file=/etc/quorate/admin/token']);
+  assert.deepEqual(verifier.env, [...server.env!, { name: 'QUORATE_REPORT_FILE', value: '/dev/termination-log' }]);
 });

@@ -4,6 +4,7 @@ import type { RaftClusterSpecInput, RaftClusterStatus } from '../../api/types.ts
 import { decide } from '../../decide/decide.ts';
 import type { FetchedSnapshot } from '../../observe/pods/fetched-snapshot.ts';
 import {
+  decisionOf,
   instanceOf,
   podOf,
   reportedStatusOf,
@@ -14,6 +15,8 @@ import {
 } from '../../observe/testing/healthy.ts';
 import { statusOf } from '../../status/status-of.ts';
 import { viewOf } from '../../view/cluster-view.ts';
+import { factsOf } from '../facts.ts';
+import { restoreFailed } from './status.ts';
 
 const url = 'https://backups/db';
 const fetchError = `${url} returned HTTP 403 Forbidden`;
@@ -109,4 +112,16 @@ test('an archive is not bootstrapped before a pod has reported the restored stat
   assert.equal(action, null);
   assert.match(status.plan!.blockers[0]!, /left no report: .*spec\.image.*runtimeClassName/);
   assert.equal(afterFetch({}, [null, null, reached]).action?.kind, 'Record');
+});
+
+test('a failed download is not reported for a terminating pod, or after the bootstrap', () => {
+  const reasonWith = (hasFormed: boolean, deletionDueMs: number | null) => {
+    const instances = [instanceOf(0, { pod: podOf(0, { fetchError, deletionDueMs }), report: null })];
+    const view = viewOf(settledOf({ bootstrap: { restore: { url } } }, { hasFormed }, { instances }));
+    return restoreFailed(factsOf(view, decisionOf(), view.status, []))?.reason;
+  };
+  assert.deepEqual(
+    [reasonWith(false, null), reasonWith(false, 1), reasonWith(true, null)],
+    ['RestoreFailed', undefined, undefined],
+  );
 });
