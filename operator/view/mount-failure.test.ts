@@ -6,7 +6,8 @@ import { explainPending } from '../observe/pods/pod-causes.ts';
 import { Warnings } from '../observe/pods/warning-events.ts';
 import { ledInstances, podOf, settledOf, startMs } from '../observe/testing/healthy.ts';
 import { isoTime, viewOf } from './cluster-view.ts';
-import { isDiskAtFault } from './mount-failure.ts';
+import { isDiskAtFault, isMountOverdue } from './mount-failure.ts';
+import { assertCases, down, secondsAgo, withVoters, withWarning } from './testing/scene.ts';
 
 /** Times are in seconds since the pod's creation. */
 function defineEvent(reason: string, note: string, type = 'Warning') {
@@ -62,4 +63,17 @@ test('an outage of the storage driver does not count against the disk', async ()
     assert.equal(await isBlamedAt(1200, failDriver(0, 1000), fail(1, 1122)), false, 'the errors alternate');
     assert.equal(await isBlamedAt(1200, failDriver(0, 64), fail(1, 1122)), true, 'the error outlasts the outage');
   }
+});
+
+test('a mount error counts against a template sooner if the service is down meanwhile', () => {
+  const failingFor = (seconds: number) => withWarning('DiskMount', secondsAgo(seconds));
+  assertCases(isMountOverdue, down, {
+    '119 s': [false, failingFor(119)],
+    '120 s': [true, failingFor(120)],
+    '29 s with two voters': [false, failingFor(29), withVoters(0, 2)],
+    '30 s with two voters': [true, failingFor(30), withVoters(0, 2)],
+    '30 s for a read replica': [false, failingFor(30), { instance: { set: 'Readers' } }],
+    'an attach error': [false, withWarning('DiskAttach')],
+    'no warning': [false],
+  });
 });

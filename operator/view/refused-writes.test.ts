@@ -20,6 +20,8 @@ import {
 } from '../observe/testing/healthy.ts';
 import type { ObservedInstance, PodView } from '../observe/types.ts';
 import { viewOf } from './cluster-view.ts';
+import { bootstrapBlocker, unprotectedRestartBlocker } from './refused-writes.ts';
+import { assertCases, withVoters } from './testing/scene.ts';
 
 const refusal = (kind: string, task: RefusedWrite['task'] = 'change', name = 'db'): RefusedWrite => ({
   kind,
@@ -144,4 +146,28 @@ test('bootstrap waits if the members cannot reach each other', () => {
   assert.ok(action?.kind === 'Record' && action.status.founding !== undefined);
   assert.equal(forming(refused).action, null);
   assert.deepEqual(forming(refused).plan.blockers, ['could not create Service db-peers: the quota is used up']);
+});
+
+test('only a refused creation of the peer Service blocks the bootstrap', () => {
+  const blockerFor = (write: RefusedWrite) =>
+    bootstrapBlocker(viewOf(settledOf({}, {}, { refused: [write] })), 'db-peers');
+  assert.equal(
+    blockerFor(refusal('Service', 'create', 'db-peers')),
+    'the members cannot reach each other without Service db-peers',
+  );
+  assert.equal(blockerFor(refusal('Service', 'change', 'db-peers')), null);
+  assert.equal(blockerFor(refusal('Service', 'create', 'db')), null);
+  assert.equal(blockerFor(refusal('Secret', 'create', 'db-peers')), null);
+});
+
+test('a restart waits for a disruption budget only if one is expected', () => {
+  assertCases(
+    unprotectedRestartBlocker,
+    { observed: { pdb: null } },
+    {
+      'three voters': ['the PodDisruptionBudget does not exist yet'],
+      'two voters': [null, withVoters(0, 1)],
+      disabled: [null, { spec: { disruption: { mode: 'Disabled' } } }],
+    },
+  );
 });

@@ -1,11 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { OLDEST_PEER_RELEASE } from '../../node/formats/peer-releases.ts';
 import { decide } from '../decide/decide.ts';
 import { image, ledInstances, podOf, settledOf } from '../observe/testing/healthy.ts';
 import type { Observed, ObservedInstance } from '../observe/types.ts';
 import { statusOf } from '../status/status-of.ts';
 import { viewOf } from './cluster-view.ts';
-import { upgradeBlocker } from './upgrade-path.ts';
+import { assertCases, down, podless } from './testing/scene.ts';
+import { otherVersion, refusedVersion, upgradeBlocker, wantedImage } from './upgrade-path.ts';
 
 test('upgrades move one minor version at a time, and enter a major version at its first minor', () => {
   for (const [from, to] of [
@@ -21,6 +23,7 @@ test('upgrades move one minor version at a time, and enter a major version at it
     ['1.2.0-rc.1', '1.2.0'],
     // A tag that is not a version is allowed, because custom images can have any tag.
     ['nightly', '1.2.0'],
+    ['1.2.0', 'nightly'],
   ] as const) {
     assert.equal(upgradeBlocker(from, to), null, `${from} to ${to}`);
   }
@@ -90,4 +93,58 @@ test("a cluster pinned to another version than the operator's keeps its image an
   // No known image has this version.
   const { blockers } = decide(after('1.0.5')).plan;
   assert.deepEqual(blockers, ['the image of db-0 is version 1.0.0, but spec.version is 1.0.5']);
+});
+
+test('spec.version must be reachable from every version that runs or last ran', () => {
+  const skips = 'spec.version is rejected: an upgrade from 1.0.0 to 1.2.0 skips a minor version: upgrade to 1.1 first';
+  const upgraded = { leader: { version: '1.1.0' }, otherReport: { version: '1.1.0' } };
+  const hibernated = { leader: null, otherReport: null, status: { hibernation: { replicas: 3, readReplicas: 0 } } };
+  assertCases(
+    refusedVersion,
+    { spec: { image: 'next', version: '1.2.0' }, ...upgraded },
+    {
+      'one member is behind': [skips],
+      'that member is silent': [null, down],
+      'the status is behind': [skips, down, { status: { currentVersion: '1.0.0' } }],
+      'the image is already selected': [null, { status: { image: 'next' } }],
+      'no version is required': [null, { spec: { version: undefined } }],
+      hibernated: [skips, hibernated, podless, { status: { currentVersion: '1.0.0' } }],
+      'hibernated with a release that cannot roll': [
+        null,
+        hibernated,
+        podless,
+        { status: { currentVersion: '0.1.0' } },
+      ],
+    },
+  );
+});
+
+test("members keep their image if the operator's cannot read their data", () => {
+  assertCases(
+    wantedImage,
+    { observed: { operatorImage: 'rolled-back' } },
+    {
+      'the same format': ['rolled-back', { status: { dataFormat: 1 } }],
+      'a newer format': [image, { report: { cluster_format: 2 } }],
+      'a newer format in the status': [image, { status: { dataFormat: 2 } }],
+      'a report overrides the status': ['rolled-back', { status: { dataFormat: 2 }, report: { cluster_format: 1 } }],
+      'spec.image overrides both': ['chosen', { status: { dataFormat: 2 }, spec: { image: 'chosen' } }],
+    },
+  );
+});
+
+test('a version is reported only for a member that runs the desired image', () => {
+  assertCases(
+    otherVersion,
+    { spec: { version: '1.0.0' }, report: { version: '1.0.7' } },
+    {
+      'another version': ['the image of db-2 is version 1.0.7, but spec.version is 1.0.0'],
+      'an unsupported release': [
+        `the image of db-2 is version 0.1.0, but this operator requires ${OLDEST_PEER_RELEASE} or later`,
+        { report: { version: '0.1.0' } },
+      ],
+      'the pod is outdated': [null, { pod: { templateHash: 'before' } }],
+      'the image is not selected yet': [null, { spec: { image: 'next' } }],
+    },
+  );
 });
