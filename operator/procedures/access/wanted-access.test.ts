@@ -3,11 +3,12 @@ import { test } from 'node:test';
 import type { ApiStatus } from '../../../client/api/status.ts';
 import type { RaftClusterSpecInput } from '../../api/spec.ts';
 import { decide } from '../../decide/decide.ts';
-import { ledInstances, settledOf, votersSet } from '../../observe/testing/healthy.ts';
+import { instanceOf, ledInstances, settledOf, votersSet } from '../../observe/testing/healthy.ts';
 import type { AccessView, AdmittedClients, OtherPolicy, PodView, PoliciesView } from '../../observe/types.ts';
 import { statusOf } from '../../status/status-of.ts';
 import { type ClusterView, viewOf } from '../../view/cluster-view.ts';
 import { accessRestricted } from './status.ts';
+import { chooseDefaultAccess, listPopulatedSets } from './wanted-access.ts';
 
 type Checks = Pick<PodView, 'requiresAuth' | 'requiresCertificates'>;
 
@@ -81,6 +82,10 @@ test('a new external Service waits for authentication, and an existing one is ne
       [{ spec: balancer, isExposed: true }, false],
       [{ spec: balancer, reports: STANDBY }, false],
       [{ spec: { ...balancer, ...follow }, reports: null, hasFormed: false }, false],
+      [{ spec: { ...balancer, ...follow }, reports: null }, true],
+      [{ spec: balancer, reports: null, hasFormed: false }, true],
+      [{ spec: balancer, reports: null, ...strict }, true],
+      [{ spec: balancer, ...certified }, true],
       [{ spec: { ...balancer, ...certificates }, ...certified }, false],
       [{ spec: { ...balancer, ...certificates }, set: certified.set }, true],
       // A failed trial would return to a template without the check.
@@ -157,4 +162,69 @@ test('the status says who can connect', () => {
     [{ spec: declared }, 'False Open'],
     [{ reports: null }, 'Unknown NoLeader'],
   ]);
+});
+
+test('the status names the policy that decides, and the clients that it admits', () => {
+  const only = (clients: string, policy: string) =>
+    `Only ${clients} can connect, if the network plugin enforces NetworkPolicy ${policy}.`;
+  const uncertain = (problem: string) =>
+    `Authentication is off, and NetworkPolicy theirs ${problem}. Check who can connect.`;
+  const open = 'Authentication is off: any client that can reach the members has full access.';
+  const listed = 'the clients in spec.networkPolicy';
+  const everyone = { networkPolicy: { clientsFrom: [{ namespaceSelector: {} }] } };
+  const base = { ...other('None'), name: 'base' };
+  const some = other('None', { Voters: 'Some' });
+  check(
+    (view) => accessRestricted({ view }).message,
+    [
+      [{ others: [base] }, only("the cluster's own pods", 'base')],
+      [{ others: [base, other('SameNamespace')] }, only('selected pods in namespace apps', 'theirs')],
+      [
+        { others: [other('SameNamespace')], hasDeclared: true },
+        only(`${listed} and selected pods in namespace apps`, 'theirs'),
+      ],
+      [{ others: [other('Outsiders')] }, uncertain('may admit clients from outside namespace apps')],
+      [{ others: [other('Everyone')] }, `${open} NetworkPolicy theirs admits every client.`],
+      [{ spec: everyone, hasDeclared: true }, `${open} NetworkPolicy db admits every client.`],
+      [{ spec: everyone, hasDefault: true }, only('pods in namespace apps', 'db-default-access')],
+      // A policy for only some members leaves no gap if another one selects all of them.
+      [{ others: [some] }, uncertain('selects only some members')],
+      [{ others: [base, some] }, only("the cluster's own pods", 'base')],
+      [{ others: [some], hasDeclared: true }, only(listed, 'db')],
+      [
+        { others: [other('None', { Readers: 'Some' })], spec: { readReplicas: 2 } },
+        uncertain('selects only some members'),
+      ],
+      [{ reports: null, hasDefault: true }, only('pods in namespace apps', 'db-default-access')],
+    ],
+  );
+});
+
+test('a RaftCluster that is about to start on existing volumes gets the default policy before its first pod', () => {
+  const { observed } = viewIn({ reports: null });
+  const withoutPods = observed.instances.map((instance) => ({ ...instance, pod: null }));
+  const sets = { Voters: null, Readers: null };
+  const chosen = (change: Partial<typeof observed>) => chooseDefaultAccess(viewOf({ ...observed, ...change }));
+  assert.deepEqual(chosen({ sets, instances: withoutPods }), BOTH);
+  assert.deepEqual(chosen({ sets, instances: [observed.instances[0]!, ...withoutPods.slice(1)] }), []);
+  assert.deepEqual(chosen({ instances: withoutPods }), []);
+});
+
+test('a removed read replica counts until its pod is gone', () => {
+  const reader = instanceOf(0, { set: 'Readers', name: 'db-read-0', report: null });
+  const populated = (pod: PodView | null) =>
+    listPopulatedSets(viewOf(settledOf({}, {}, { instances: [...ledInstances(), { ...reader, pod }] })));
+  assert.deepEqual(populated(reader.pod), BOTH);
+  assert.deepEqual(populated(null), ['Voters']);
+});
+
+test('without the permission to list NetworkPolicies, the operator creates none, and reports an open cluster', () => {
+  const { observed } = viewIn({});
+  const view = viewOf({ ...observed, access: { ...observed.access, policies: null } });
+  const { defaultAccess, isolatingSelectors } = decide(view).desired;
+  assert.deepEqual([defaultAccess, isolatingSelectors], [[], []]);
+  assert.match(
+    accessRestricted({ view }).message,
+    /full access\. The operator lacks the permission to list NetworkPolicies\.$/,
+  );
 });

@@ -15,6 +15,8 @@ import {
 } from '../../observe/testing/healthy.ts';
 import type { Observed, PodView } from '../../observe/types.ts';
 import { viewOf } from '../../view/cluster-view.ts';
+import { beginUpgrade, closedWindow } from './begin-upgrade.ts';
+import { check, down, hibernating, reporting, type Situation, viewIn } from './testing/situation.ts';
 
 const broken: Partial<PodView> = { isReady: false, phase: 'Pending', waitingReason: 'ImagePullBackOff' };
 
@@ -192,4 +194,72 @@ test('a cluster waiting for a window reports when it opens, and still heals and 
     sets: { Voters: votersSet, Readers: null },
   };
   assert.equal(decide(viewOf(edited)).action?.kind, 'EvictPod', 'a setting of your own is rolled out');
+});
+
+const operatorImage = 'quorate:new';
+const chosen = (reason: string) =>
+  `ImageChosen: Selected image quorate:new for the members: it is the operator's image, and ${reason}`;
+const waitsForOther = "waiting for apps/other to be healthy with the operator's image";
+const gone = { pod: null, report: null };
+const hibernation = { replicas: 3, readReplicas: 0 };
+
+test('a cluster does not wait for others if its image is unsupported, or too old for its data', () => {
+  const tooOld = (change: Partial<PodView>) => ({
+    instances: { 2: { ...down(2, 'old', 60, change), ...reporting(2, { state: 'Parked', reason: 'NewerFormat' }) } },
+  });
+  check(beginUpgrade, { observed: { operatorImage, rollingElsewhere: 'apps/other' } }, [
+    [{ status: { hibernation, currentVersion: '0.5.0' } }, chosen('the operator does not support the previous one')],
+    [{ status: { hibernation, currentVersion: '1.0.0' } }, waitsForOther],
+    [tooOld({}), chosen('the previous image is too old for the data')],
+    [tooOld({ image: 'quorate:earlier' }), waitsForOther],
+  ]);
+});
+
+test('an upgrade waits for a member without a pod, except before the bootstrap and during a hibernation', () => {
+  const waiting = "the upgrade to the operator's image starts when db-0 is healthy";
+  const upgrading = chosen('no other cluster is upgrading');
+  check(beginUpgrade, { instances: [gone, gone, gone], observed: { operatorImage, configuration: null } }, [
+    [{}, waiting],
+    [{ status: { hasFormed: false } }, upgrading],
+    [{ ...hibernating, status: { ...hibernating.status, hibernation } }, upgrading],
+    [hibernating, waiting],
+    [{ status: { hibernation } }, waiting],
+  ]);
+});
+
+test('an upgrade does not wait for a member that is leaving, or that the current image may have broken', () => {
+  const upgrading = chosen('no other cluster is upgrading');
+  const earlier = (ordinal: number) => ({ pod: podOf(ordinal, { image: 'quorate:earlier', templateHash: 'old' }) });
+  const waiting = "the upgrade to the operator's image starts when db-2 is healthy";
+  check(beginUpgrade, { observed: { operatorImage } }, [
+    [{ instances: { 2: down(2, 'now', 60) }, spec: { replicas: 2 } }, upgrading],
+    [{ instances: [earlier(0), earlier(1), down(2, 'now', 60)] }, upgrading],
+    [{ instances: [earlier(0), earlier(1), gone] }, waiting],
+    [{ instances: { 2: down(2, 'old', 60, { ...broken, image: 'quorate:earlier' }) } }, waiting],
+  ]);
+});
+
+test('a rollback is suggested only if another image was good, and the current one keeps members down', () => {
+  const instances = [0, 1, 2].map((ordinal) => down(ordinal, 'now', 60, broken));
+  const observed = { operatorImage, rollingElsewhere: 'apps/other' };
+  check(beginUpgrade, { instances, observed: { ...observed, configuration: null } }, [
+    [{}, waitsForOther],
+    [{ status: { lastGoodImage: image } }, waitsForOther],
+    [{ status: { lastGoodImage: 'quorate:earlier' }, instances: {}, observed }, waitsForOther],
+  ]);
+});
+
+test('a closed window is reported only while it delays an upgrade', () => {
+  const closedFor = (start: string, situation: Situation = {}) => {
+    const spec = { maintenance: { windows: [{ start, durationMinutes: 60 }] } };
+    return closedWindow(viewIn({ spec, observed: { operatorImage }, ...situation }));
+  };
+  assert.deepEqual(closedFor('0 0 31 2 *'), {
+    reason: 'NoWindowOpens',
+    why:
+      "the upgrade to the operator's image quorate:new is waiting for a maintenance window, but no window ever opens: " +
+      '0 0 31 2 * (UTC) never matches a date',
+  });
+  for (const status of [{ image: operatorImage }, { lastGoodImage: operatorImage }, { hasFormed: false }])
+    assert.equal(closedFor('0 2 * * 6', { status }), null, JSON.stringify(status));
 });

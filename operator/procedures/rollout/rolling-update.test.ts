@@ -5,8 +5,10 @@ import type { RaftClusterSpecInput } from '../../api/types.ts';
 import { decide } from '../../decide/decide.ts';
 import {
   configurationOf,
+  emptyInstanceOf,
   instanceOf,
   ledInstances,
+  memberOf,
   peerOf,
   podOf,
   reportedStatusOf,
@@ -19,6 +21,21 @@ import { warnRefused } from '../../observe/testing/warnings.ts';
 import type { Observed, ObservedInstance, PodView } from '../../observe/types.ts';
 import type { Decision } from '../../plan/decision.ts';
 import { viewOf } from '../../view/cluster-view.ts';
+import { rollingUpdate } from './rolling-update.ts';
+import {
+  ago,
+  check,
+  crashing,
+  down,
+  failed,
+  pod,
+  reporting,
+  type Situation,
+  trial,
+  unschedulable,
+  withoutFallback,
+  withQuorum,
+} from './testing/situation.ts';
 
 const before: Partial<PodView> = { templateHash: 'before', readyChangedMs: 0 };
 const done: Partial<PodView> = { readyChangedMs: 0 };
@@ -67,18 +84,18 @@ function stepOf({ action }: Decision): string {
 }
 
 test('a corrected spec restarts the pods whose sidecars crash, although they never become ready', () => {
-  const crashing = {
+  const unready = {
     ...before,
     isReady: false,
     containerProblem: { cause: 'Failing', message: 'container proxy fails' } as const,
   };
   const step = (...pods: Partial<PodView>[]) => stepOf(rolling(pods, {}, spentBudget));
-  assert.equal(step(done, crashing, done), 'DeletePod db-1');
-  assert.equal(step(crashing, crashing, crashing), 'DeletePod db-2');
-  assert.equal(step(crashing, crashing, { ...crashing, deletionDueMs: startMs }), 'none');
-  assert.equal(step(crashing, crashing, { readyChangedMs: startMs }), 'none');
-  assert.equal(step(crashing, crashing, done), 'DeletePod db-1');
-  assert.equal(step(crashing, before, before), 'TransferLeader');
+  assert.equal(step(done, unready, done), 'DeletePod db-1');
+  assert.equal(step(unready, unready, unready), 'DeletePod db-2');
+  assert.equal(step(unready, unready, { ...unready, deletionDueMs: startMs }), 'none');
+  assert.equal(step(unready, unready, { readyChangedMs: startMs }), 'none');
+  assert.equal(step(unready, unready, done), 'DeletePod db-1');
+  assert.equal(step(unready, before, before), 'TransferLeader');
 });
 
 test('a revert restarts a member that runs but cannot reach the others, also during a scale-down', () => {
@@ -155,11 +172,11 @@ test('with Manual, an unhealthy member may still vote, so its deletion needs a q
 
 test('with Manual, a pod that is down comes first, because all other steps wait until it is healthy', () => {
   const deleted = { volume: volumeOf(1, { isTerminating: true }) };
-  const down = (n: number) => ({ pod: podOf(n, { ...before, isReady: false }), report: null });
+  const unready = (n: number) => ({ pod: podOf(n, { ...before, isReady: false }), report: null });
   const serving = { pod: podOf(2, before) };
   assert.match(manualAdvice([1, deleted], [2, serving]), /but first, .*delete pod db-1 /);
-  assert.match(manualAdvice([1, deleted], [2, down(2)]), /delete pod db-2,/);
-  assert.match(manualAdvice([1, down(1)], [2, serving]), /delete pod db-1,/);
+  assert.match(manualAdvice([1, deleted], [2, unready(2)]), /delete pod db-2,/);
+  assert.match(manualAdvice([1, unready(1)], [2, serving]), /delete pod db-1,/);
 });
 
 test('kubectl rollout restart of the StatefulSet restarts its pods in order, each once', () => {
@@ -192,4 +209,158 @@ test('a rollout does not wait for the pods of new members that follow a rejected
   assert.equal(stepWith({}), 'none');
   const warning = warnRefused('persistentvolumeclaims "data-db-3" is forbidden: exceeded quota: storage');
   assert.equal(stepWith({ warning }), 'EvictPod db-2');
+});
+
+const rule = withQuorum(rollingUpdate);
+const trying = (name: string) => `TrialStarted: Trying the new pod template on ${name}`;
+const sidecarFails = {
+  isReady: false,
+  containerProblem: { cause: 'Failing', message: 'container proxy fails' },
+} as const;
+const refusedPod = { pod: null, report: null, warning: warnRefused('pods is forbidden: denied') };
+const blank = { volume: volumeOf(3, { clusterId: null, memberId: null, incarnation: null }) };
+
+test('the next restart waits for every member, and the plan says why', () => {
+  const waiting = (what: string) => `the rollout is waiting ${what}`;
+  const parked = { ...down(1, 'now', 1), ...reporting(1, { state: 'Parked', reason: 'Damaged' }) };
+  check(rule, {}, [
+    [{}, trying('db-2')],
+    [{ instances: { 1: { pod: null, report: null } } }, waiting('for pod db-1')],
+    [{ instances: { 1: { pod: pod(1, 'old', 60, { deletionDueMs: startMs }) } } }, waiting('for pod db-1')],
+    [
+      { instances: { 1: { ...refusedPod, volume: null } } },
+      `pod db-1 does not exist yet: ${refusedPod.warning.message}`,
+    ],
+    [{ instances: { 1: down(1, 'now', 1, crashing) } }, 'pod db-1 cannot start: CrashLoopBackOff'],
+    [{ instances: { 1: parked } }, waiting('until db-1 is healthy and has caught up')],
+    [{ instances: { 1: { pod: pod(1, 'now', 60, { isReady: false }) } } }, waiting('until pod db-1 is ready')],
+    [
+      { observed: { comparison: { kind: 'Differs', members: ['db-1'], isDecided: true } } },
+      waiting("until the data of db-1 matches the majority's"),
+    ],
+    [
+      {
+        instances: { 1: { pod: pod(1, 'now', 60) } },
+        spec: { version: '1.1.0' },
+        observed: { operatorVersion: '1.1.0' },
+      },
+      'the rollout is stopped: the image of db-1 is version 1.0.0, but spec.version is 1.1.0',
+    ],
+  ]);
+});
+
+test('with no pod to restart, a rollout reports what keeps it from finishing', () => {
+  const updated = (seconds: number) => [0, 1, 2].map((ordinal) => ({ pod: pod(ordinal, 'now', seconds) }));
+  check(rule, {}, [
+    [{ rollout: { trial } }, 'the rollout is waiting for the update of the StatefulSet'],
+    [{ instances: updated(4) }, 'the rollout is waiting until all members are healthy with the new pod template'],
+    [{ instances: updated(5) }, null],
+  ]);
+});
+
+test('a future member holds up the trials only if the new template may be why it does not start', () => {
+  const unplaced = 'pod db-3 cannot be scheduled (check spec.resources): Insufficient cpu';
+  const adding = (instance: Partial<ObservedInstance>) => ({ instances: { 3: { ...blank, ...instance } } });
+  const foreign = { ...blank.volume, otherApplication: 'postgres' };
+  check(rule, { spec: { replicas: 4 } }, [
+    [adding(down(3, 'now', 30, crashing)), 'pod db-3 cannot start: CrashLoopBackOff'],
+    [adding(down(3, 'old', 30, crashing)), trying('db-2')],
+    [adding(down(3, 'now', 29, unschedulable)), unplaced],
+    [adding(down(3, 'now', 30, unschedulable)), trying('db-2')],
+    [adding(refusedPod), trying('db-2')],
+    [adding({ pod: null, report: null, volume: foreign }), trying('db-2')],
+    [adding({ ...emptyInstanceOf(3), pod: pod(3, 'now', 1, { isReady: false }) }), trying('db-2')],
+    [
+      adding({ ...down(3, 'now', 1), ...reporting(3, { state: 'Joining' }) }),
+      'the rollout is waiting until db-3 is healthy and has caught up',
+    ],
+  ]);
+});
+
+test('without a fallback, a future member that does not start holds up the rollout', () => {
+  check(rule, { ...withoutFallback, spec: { replicas: 4 } }, [
+    [
+      { instances: { 3: { ...blank, ...down(3, 'now', 30, unschedulable) } } },
+      'pod db-3 cannot be scheduled (check spec.resources): Insufficient cpu',
+    ],
+    [{ instances: { 3: { ...blank, ...refusedPod } } }, `pod db-3 does not exist yet: ${refusedPod.warning.message}`],
+  ]);
+});
+
+test("a read replica's rejected claim does not explain a missing voter", () => {
+  const reader = { ...refusedPod, volume: null };
+  const instances = { 3: { pod: null, volume: null, report: null } };
+  check(rule, { spec: { replicas: 4 }, reader, observed: { configuration: configurationOf(3) } }, [
+    [{ instances }, 'the rollout is waiting for pod db-3'],
+  ]);
+});
+
+test('trials do not wait for a learner that cannot reach the leader, but they wait for such a voter', () => {
+  const isolated = (role: 'Learner' | 'Voter', seconds: number): Situation => ({
+    instances: { 3: { ...down(3, 'now', seconds), ...reporting(3, { leader: 0 }) } },
+    observed: {
+      configuration: { ...configurationOf(3), members: [...configurationOf(3).members, memberOf(3, { role })] },
+    },
+  });
+  const waiting = 'the rollout is waiting until db-3 is healthy and has caught up';
+  check(rule, { spec: { replicas: 4 } }, [
+    [isolated('Learner', 60), trying('db-2')],
+    [isolated('Learner', 59), waiting],
+    [isolated('Voter', 60), waiting],
+    [{ ...isolated('Learner', 60), ...withoutFallback }, waiting],
+  ]);
+});
+
+test('a scale-down goes first, except for pods that it may be waiting for', () => {
+  const waiting = 'the rollout is waiting for the scale-down to finish';
+  const reader = {
+    ...emptyInstanceOf(0),
+    set: 'Readers' as const,
+    name: 'db-read-0',
+    pod: pod(0, 'old', 9000, { isReady: false }),
+    volume: { ...blank.volume, resizePendingSinceMs: startMs - 300_000 },
+  };
+  check(rule, { voters: 4, spec: { replicas: 3 } }, [
+    [{}, waiting],
+    [{ instances: { 1: { pod: pod(1, 'old', 60, sidecarFails) } } }, waiting],
+    [
+      { reader, observed: { configuration: configurationOf(4) } },
+      'DeletePod db-read-0: the volume was expanded, and resizing its file system requires a restart',
+    ],
+  ]);
+});
+
+test('stuck pods restart before read replicas, and a stuck member that is unhealthy before one that serves', () => {
+  const serving = { pod: pod(2, 'old', 60, sidecarFails) };
+  const leaderless = { pod: pod(1, 'old', 60, sidecarFails), ...reporting(1, { leader: 0 }) };
+  check(rule, {}, [
+    [{ reader: {} }, trying('db-read-0')],
+    [{ reader: {}, instances: { 2: serving } }, trying('db-2')],
+    [{ ...withoutFallback, instances: { 1: leaderless, 2: serving } }, 'DeletePod db-1: the pod template is outdated'],
+  ]);
+});
+
+test('after a failure, a pod with an abandoned template returns to the proven one only if it is stuck', () => {
+  check(rule, failed(60), [
+    [
+      { instances: { 2: { pod: pod(2, 'abandoned', 60, sidecarFails) } } },
+      'DeletePod db-2: the pod template is outdated',
+    ],
+    [
+      { instances: { 2: { pod: pod(2, 'abandoned', 60) } } },
+      `the pod template has failed (Insufficient cpu): revert or fix the spec, or wait for the retry at ${ago(-60)}`,
+    ],
+  ]);
+});
+
+test('with Manual, the advice for a pod with a local disk includes the command that moves it', () => {
+  const advice =
+    'spec.updateStrategy.type is Manual, so update db-2 yourself, one pod at a time: once all members are healthy, ' +
+    'delete pod db-2, and wait until the new pod is Ready before you delete another';
+  const volume = volumeOf(2, { disk: { kind: 'InNode', node: 'node-2', isNodeGone: false } });
+  assert.equal(manualAdvice([2, { pod: podOf(2, before) }]), advice);
+  assert.equal(
+    manualAdvice([2, { pod: podOf(2, before), volume }]),
+    `${advice}; if the pod must leave the node of a local disk, instead run: kubectl quorate replace db db-2 -n apps`,
+  );
 });

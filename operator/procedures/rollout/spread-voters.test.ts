@@ -7,6 +7,7 @@ import {
   configurationOf,
   instanceOf,
   ledInstances,
+  memberOf,
   podOf,
   settledOf,
   startMs,
@@ -14,6 +15,8 @@ import {
 } from '../../observe/testing/healthy.ts';
 import type { CriticalNode, PodView } from '../../observe/types.ts';
 import { viewOf } from '../../view/cluster-view.ts';
+import { spreadVoters } from './spread-voters.ts';
+import { ago, check, pod, trial, withQuorum } from './testing/situation.ts';
 
 const calm: Partial<PodView> = { readyChangedMs: 0 };
 const shared: CriticalNode = { name: 'b', voters: ['db-0', 'db-1'], candidateNodes: { 'db-0': ['c'], 'db-1': ['c'] } };
@@ -70,4 +73,43 @@ test('a volume retained after a scale-down does not prevent a move', () => {
   );
   const { action } = decide(viewOf(observed));
   assert.ok(action?.kind === 'Record' && action.status.lastMove?.name === 'db-1');
+});
+
+test('no voter moves unless all voters have settled, and their StatefulSet would recreate the pod', () => {
+  const moving =
+    'Spreading: db-0, db-1 run on node b, whose loss would lose quorum: moving db-1 to c if there is capacity';
+  const observed = { criticalNode: shared };
+  const withLearner = {
+    ...configurationOf(3),
+    members: [...configurationOf(3).members, memberOf(3, { role: 'Learner' })],
+  };
+  const replacing = { name: 'db-2', memberID: '3', incarnation: 'i2', since: ago(1) };
+  check(withQuorum(spreadVoters), { observed }, [
+    [{ instances: { 2: { pod: pod(2, 'old', 60) } } }, moving],
+    [{ instances: { 2: { pod: pod(2, 'old', 59) } } }, null],
+    [{ instances: { 2: { pod: pod(2, 'old', 60, { isReady: false }) } } }, null],
+    [{ instances: { 2: { report: null } } }, null],
+    [{ voters: 4, spec: { replicas: 3 }, observed: { ...observed, configuration: withLearner } }, null],
+    [{ spec: { replicas: 4 }, voters: 4, observed: { ...observed, configuration: withLearner } }, null],
+    [{ status: { replacing } }, null],
+    [{ rollout: { trial } }, null],
+    [{ observed: { ...observed, sets: { Voters: null, Readers: null } } }, null],
+  ]);
+});
+
+test('a recorded move evicts only the recorded pod, and only while it is on the critical node', () => {
+  const lastMove = { name: 'db-1', podUID: 'pod-1', nodes: ['c'], at: ago(1) };
+  check(withQuorum(spreadVoters), { status: { lastMove }, observed: { criticalNode: shared } }, [
+    [{}, 'EvictPod db-1: losing node b would lose quorum'],
+    [{ observed: { criticalNode: { ...shared, voters: ['db-0', 'db-2'] } } }, null],
+    [{ status: { lastMove: { ...lastMove, podUID: 'earlier', at: ago(86_399) } } }, null],
+  ]);
+});
+
+test('a move remembers the nodes that were tried within a day', () => {
+  const nodesAfter = (seconds: number) => {
+    const action = sharing({ lastMove: { name: 'db-1', podUID: 'earlier', nodes: ['a'], at: ago(seconds) } });
+    return action?.kind === 'Record' && action.status.lastMove?.nodes;
+  };
+  assert.deepEqual([nodesAfter(86_399), nodesAfter(86_400)], [['a', 'c'], ['c']]);
 });

@@ -1,116 +1,40 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Rollout } from '../../api/status.ts';
-import type { RaftClusterSpecInput, RaftClusterStatus } from '../../api/types.ts';
-import { decide } from '../../decide/decide.ts';
-import { classifyUnschedulable } from '../../observe/pods/pod-causes.ts';
+import type { RaftClusterStatus } from '../../api/types.ts';
 import {
   configurationOf,
   instanceOf,
   ledInstances,
   memberOf,
   peerOf,
-  podOf,
   reportedStatusOf,
-  settledOf,
   startMs,
   volumeOf,
   votersSet,
 } from '../../observe/testing/healthy.ts';
 import { warnPending, warnRefused } from '../../observe/testing/warnings.ts';
-import type { Disk, Observed, ObservedInstance, PodView } from '../../observe/types.ts';
-import { statusOf } from '../../status/status-of.ts';
-import { isoTime, viewOf } from '../../view/cluster-view.ts';
-import { computeRevision } from '../../view/rollout-state.ts';
-
-type Situation = {
-  readonly voters?: number;
-  readonly instances?: Readonly<Record<number, Partial<ObservedInstance>>>;
-  readonly rollout?: Omit<Rollout, 'revision'>;
-  readonly spec?: RaftClusterSpecInput;
-  readonly status?: RaftClusterStatus;
-  readonly set?: Partial<typeof votersSet>;
-  readonly observed?: Partial<Observed>;
-};
-
-const ago = (seconds: number): string => isoTime(startMs - seconds * 1000);
-
-function pod(ordinal: number, templateHash: string, ageSeconds: number, change: Partial<PodView> = {}): PodView {
-  const createdMs = startMs - ageSeconds * 1000;
-  return podOf(ordinal, { templateHash, createdMs, readyChangedMs: createdMs, ...change });
-}
-
-function down(
-  ordinal: number,
-  templateHash: string,
-  ageSeconds: number,
-  change: Partial<PodView> = {},
-): Partial<ObservedInstance> {
-  return { pod: pod(ordinal, templateHash, ageSeconds, { isReady: false, ...change }), report: null };
-}
-
-/** Reconciles a cluster whose members are healthy with the proven template `old`, while its spec asks for `now`. */
-function reconcile({ voters = 3, instances = {}, rollout, spec, status, set, observed }: Situation) {
-  const ordinals = Array.from({ length: voters }, (_, ordinal) => ordinal);
-  const peers = ordinals.filter((ordinal) => instances[ordinal]?.report !== null).map((ordinal) => peerOf(ordinal + 1));
-  const members = ordinals.map((ordinal) => ({
-    name: `db-${ordinal}`,
-    role: 'Follower' as const,
-    ready: false,
-    lostSince: ago(9000),
-  }));
-  const replicas = spec?.replicas ?? voters;
-  const live = { ...votersSet, replicas, templateHash: 'old', proven: { hash: 'old', format: 1 } };
-  const observe = (recorded: RaftClusterStatus, change: Partial<Observed>) =>
-    viewOf(
-      settledOf(
-        { replicas, ...spec },
-        { target: { replicas, readReplicas: 0, generation: 1 }, members, ...recorded },
-        {
-          instances: Array.from({ length: replicas }, (_, ordinal) =>
-            instanceOf(ordinal, {
-              pod: pod(ordinal, 'old', 9000),
-              report: { kind: 'Responded', status: reportedStatusOf(ordinal, { peers, last_index: 9 }) },
-              ...instances[ordinal],
-            }),
-          ),
-          sets: { Voters: live, Readers: null },
-          configuration: configurationOf(voters),
-          ...(voters < 3 && { pdb: null }),
-          ...change,
-        },
-      ),
-    );
-  const recorded = rollout && { rollout: { revision: computeRevision(observe({}, {})), ...rollout } };
-  const view = observe(
-    { ...status, ...recorded },
-    { sets: { Voters: { ...live, ...set }, Readers: null }, ...observed },
-  );
-  const decision = decide(view);
-  const { action, plan, desired } = decision;
-  const choice = desired.templates?.Voters;
-  return {
-    ...decision,
-    step: `${action?.kind === 'Record' ? action.event.reason : plan.action} ${plan.subject}`.trim(),
-    held: choice?.holdsProven ? choice.proven.hash : 'now',
-    proven: choice?.proven.hash,
-    status: statusOf(view, decision, { ...view.status, ...(action?.kind === 'Record' && action.status) }),
-  };
-}
-
-const trial = { member: 'db-2', since: ago(9000) };
-const holdingNew = { templateHash: 'now' };
-const crashing = { waitingReason: 'CrashLoopBackOff' };
-const unschedulable = {
-  phase: 'Pending',
-  node: null,
-  unschedulable: classifyUnschedulable('Insufficient cpu'),
-} as const;
-const failedTemplate = { hash: 'now', reason: 'Unschedulable', message: 'Insufficient cpu' };
-const failed = (retryInSeconds: number): Situation => ({
-  rollout: { failures: 1, retryAt: ago(-retryInSeconds) },
-  status: { failedTemplate },
-});
+import type { Disk, Observed, ObservedInstance } from '../../observe/types.ts';
+import { superviseRollout } from './supervise-rollout.ts';
+import {
+  ago,
+  check,
+  crashing,
+  down,
+  expired,
+  failed,
+  failedTemplate,
+  failMount,
+  hibernating,
+  holdingNew,
+  lostNode,
+  pod,
+  reconcile,
+  reporting,
+  type Situation,
+  trial,
+  unschedulable,
+  withoutFallback,
+} from './testing/situation.ts';
 
 test('the StatefulSet holds the new template only until the trial pod exists', () => {
   assert.partialDeepStrictEqual(reconcile({}), { step: 'TrialStarted db-2', held: 'old' });
@@ -405,15 +329,6 @@ test('a trial fails if no scheduler handles its pod', () => {
   assert.match(status.failedTemplate!.message, /schedulerName/);
 });
 
-/** A pod with the new template that waited a minute for its disk, and has failed to mount it for this long. */
-function failMount(ordinal: number, seconds: number): Partial<ObservedInstance> {
-  const note = 'MountVolume.SetUp failed for volume "pvc-1" : applyFSGroup failed';
-  return {
-    ...down(ordinal, 'now', 60 + seconds, { phase: 'Pending' }),
-    warning: warnPending('FailedMount', note, startMs - seconds * 1000),
-  };
-}
-
 test('a trial tolerates mount errors for two minutes', () => {
   assert.equal(reconcile({ rollout: { trial }, instances: { 2: failMount(2, 119) } }).step, 'Wait');
 });
@@ -518,10 +433,6 @@ test('a rollout includes a surplus voter whose successor lacks capacity', () => 
   assert.equal(reconcile({ ...scaleIn, set: { replicas: 4 } }).step, 'TrialStarted db-3');
   assert.equal(reconcile({ ...scaleIn, rollout: { trial: { ...trial, member: 'db-3' } } }).step, 'EvictPod db-3');
 });
-
-const expired = {
-  report: { kind: 'Unreachable', error: 'certificate has expired', tlsFailure: 'Certificate' },
-} as const;
 
 /** Reconciles during a repair of five voters that serve with an expired client certificate, except for `instances`. */
 function repairFive(instances: Situation['instances'], { rollout, observed }: Situation = {}) {
@@ -638,7 +549,6 @@ function lagging(
   return { 0: { report }, 2: { pod: pod(2, templateHash, 9000, { isReady: false }), ...instance } };
 }
 
-const withoutFallback = { set: { ...holdingNew, proven: { hash: 'now', format: 1 } } };
 const lagCases: readonly (readonly [step: string, templateHash: string, situation: Situation])[] = [
   ['TrialFailed db-2', 'now', { rollout: { trial } }],
   ['TrialFailed db-2', 'now', {}],
@@ -831,4 +741,65 @@ test('a rejection of the pod counts against the new template only from the start
     reconcile({ instances, rollout: { trial: { ...trial, since: ago(seconds) } }, set: holdingNew }).status.rollout
       ?.failures;
   assert.deepEqual([failuresAfter(1), failuresAfter(900)], [undefined, 1]);
+});
+
+const interrupted = (why: string) => `TrialInterrupted: Interrupted the trial of the new pod template: ${why}`;
+
+test('a trial passes once its member has served with the new template for minReadySeconds', () => {
+  const waiting = 'the rollout is waiting until db-2 has been ready for 5 s';
+  check(superviseRollout, { rollout: { trial } }, [
+    [{}, null],
+    [{ instances: { 2: { pod: pod(2, 'old', 9000, { deletionDueMs: startMs }) } } }, waiting],
+    [{ instances: { 2: { pod: pod(2, 'now', 4) } } }, waiting],
+    [{ instances: { 2: { pod: pod(2, 'now', 5, { isReady: false }) } } }, waiting],
+    [{ instances: { 2: down(2, 'now', 5, crashing) } }, 'pod db-2 cannot start: CrashLoopBackOff'],
+    [{ instances: { 2: { pod: pod(2, 'now', 5) } } }, 'TrialPassed: db-2 is healthy with the new pod template'],
+  ]);
+});
+
+test('a trial ends without a verdict if its member leaves, or is down before its restart', () => {
+  check(superviseRollout, { rollout: { trial } }, [
+    [{ voters: 2 }, interrupted('db-2 was removed')],
+    [{ spec: { replicas: 2 } }, interrupted('db-2 is stopping')],
+    [hibernating, interrupted('db-2 is stopping')],
+    [{ instances: { 2: down(2, 'old', 1) } }, interrupted('db-2 is not healthy')],
+    [{ instances: { 1: down(1, 'old', 1), 2: down(2, 'now', 1) } }, interrupted('db-1 is unavailable')],
+  ]);
+});
+
+test("a fault of the member's node or data counts only with the new template, and fails it the second time", () => {
+  const faults: Record<string, Situation> = {
+    'other data': { instances: { 2: { ...down(2, 'old', 1), volume: volumeOf(2, { incarnation: 'other' }) } } },
+    removed: { observed: { configuration: configurationOf(2) } },
+    corrupt: { observed: { comparison: { kind: 'Differs', members: ['db-2'], isDecided: true } } },
+    'lost node': { instances: { 2: down(2, 'old', 1, lostNode) } },
+  };
+  for (const [name, fault] of Object.entries(faults)) {
+    const subject = fault.instances?.[2];
+    const after = (templateHash: string, failures: number) => {
+      const instances = { 2: { ...subject, pod: { ...(subject?.pod ?? pod(2, 'old', 1)), templateHash } } };
+      const { step, status } = reconcile({ ...fault, instances, rollout: { trial, failures } });
+      return [step, status.rollout?.failures];
+    };
+    assert.deepEqual(after('old', 1), ['TrialInterrupted db', 1], name);
+    assert.deepEqual(after('now', 0), ['TrialInterrupted db', 1], name);
+    assert.deepEqual(after('now', 1), ['TrialFailed db-2', 2], name);
+  }
+});
+
+test("beside a single voter, a lost node, lost data and a read replica's mount error still pass as a coincidence", () => {
+  const onLostNode = down(0, 'now', 200, { phase: 'Pending', ...lostNode });
+  const excused = (name: string) => interrupted(`the node or the volume of ${name} has failed`);
+  check(superviseRollout, { voters: 1, rollout: { trial: { ...trial, member: 'db-0' } } }, [
+    [{ instances: [{ ...failMount(0, 120), ...onLostNode }], observed: { configuration: null } }, excused('db-0')],
+    [{ instances: [{ pod: pod(0, 'now', 1), ...reporting(0, { incarnation: 'other' }) }] }, excused('db-0')],
+    [{ reader: failMount(0, 120), rollout: { trial: { ...trial, member: 'db-read-0' } } }, excused('db-read-0')],
+  ]);
+});
+
+test("the last read replica's trial passes once it has proven the template of its own StatefulSet", () => {
+  check(superviseRollout, { rollout: { trial: { ...trial, member: 'db-read-0' } } }, [
+    [{ reader: { pod: pod(0, 'now', 4) } }, 'the rollout is waiting until db-read-0 has been ready for 5 s'],
+    [{ reader: { pod: pod(0, 'now', 5) } }, 'TrialPassed: db-read-0 is healthy with the new pod template'],
+  ]);
 });

@@ -56,3 +56,21 @@ test('the follower is removed after its exit, a failback, or the removal of the 
   ] as const)
     assert.deepEqual(recordOf(waiting, facts), [reason, takenOver]);
 });
+
+test('only a forced promotion with a source in the spec keeps the follower', () => {
+  const following = { ...takenOver, state: 'Following' } as const;
+  const replication = { ...failedOver, promotion: { ...failedOver.promotion!, forced: false } };
+  assert.deepEqual(recordOf(following, { hasSource: false }), ['TakenOver', takenOver]);
+  assert.deepEqual(recordOf(following, { replication }), ['TakenOver', takenOver]);
+  assert.deepEqual(recordOf(waiting, { replication }), ['FollowerRemoved', takenOver]);
+  assert.deepEqual(recordOf(waiting, { replication: { ...failedOver, state: 'Fenced' } }), [
+    'FollowerRemoved',
+    takenOver,
+  ]);
+});
+
+test('the follower stays while the leader does not respond', () => {
+  const observed = settledOf(spec, { follow: waiting });
+  const instances = observed.instances.with(0, { ...observed.instances[0]!, report: null });
+  assert.equal(decide(viewOf({ ...observed, instances })).action, null);
+});

@@ -170,3 +170,29 @@ test('a standby is Degraded while its follower fails or does not run, but not du
   );
   assert.equal(conditionsOf({ revision: 9 }).reasons[1], 'True CannotFollow');
 });
+
+test('a standby that loses spec.bootstrap before it reaches its source says how to continue', () => {
+  assert.equal(
+    look({ revision: 1, replication: awaiting }, {}, null).plan.reason,
+    'the cluster was bootstrapped as a standby and rejects writes: restore spec.bootstrap.follow, or recreate the cluster',
+  );
+});
+
+test('a standby that is pointed at another source records that one', () => {
+  const { action } = look({ revision: 9, following: '00000000000000ee' }, { follow: following });
+  assert.deepEqual(action?.kind === 'Record' && action.status.follow, { ...following, clusterID: '00000000000000ee' });
+});
+
+test("the follower reads the source's root password from a read-only file", () => {
+  const [pod] = look({ revision: 1 }, {}, { rootPasswordSecretRef: { name: 'etcd', key: 'root' } }).pods;
+  const { args, volumeMounts } = pod!.containers[0]!;
+  const volume = pod!.volumes!.find(({ secret }) => secret?.secretName === 'etcd')!;
+  const mount = volumeMounts!.find(({ name }) => name === volume.name)!;
+  assert.deepEqual(volume.secret, {
+    secretName: 'etcd',
+    items: [{ key: 'root', path: 'password' }],
+    defaultMode: 0o440,
+  });
+  assert.equal(mount.readOnly, true);
+  assert.deepEqual(args!.slice(2), ['--source-user=root', `--source-password-file=${mount.mountPath}/password`]);
+});

@@ -125,3 +125,23 @@ test("the test pod needs a node that suits both the template and the voter's dis
   const scheduling = { affinity: requiring(['a'], ['b']) };
   assert.deepEqual(render({ scheduling }).affinity, requiring(['zone', 'a'], ['zone', 'b']));
 });
+
+test('the test pod keeps a volume that init containers only read, or do not mount', () => {
+  const names = ['written', 'read', 'unused'];
+  const initMounts = [
+    { name: 'written', mountPath: '/written' },
+    { name: 'read', mountPath: '/read', readOnly: true },
+  ];
+  const { containers } = renderPod({
+    podTemplate: {
+      initContainers: [{ name: 'prepare', volumeMounts: initMounts }],
+      volumes: names.map((name) => ({ name, emptyDir: {} })),
+      volumeMounts: names.map((name) => ({ name, mountPath: `/${name}` })),
+    },
+  });
+  const mounted = containers[0]!.volumeMounts!.map(({ name }) => name);
+  assert.deepEqual(
+    names.filter((name) => mounted.includes(name)),
+    ['read', 'unused'],
+  );
+});
