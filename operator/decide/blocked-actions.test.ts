@@ -192,3 +192,18 @@ test('an action keeps its key when its object is updated, so that its backoff co
   assert.equal(keyOf(3, '1'), keyOf(3, '2'));
   assert.notEqual(keyOf(3, '1'), keyOf(4, '1'));
 });
+
+test('the mark of a copied volume keeps its key as time advances, but not for other data', () => {
+  const keyOf = (minRevision: number, incarnation = 'i0') =>
+    actionKey({
+      kind: 'MarkVolume',
+      volume: { name: 'data-db-0', uid: 'u', resourceVersion: '1' },
+      incarnation,
+      clusterId: null,
+      memberId: null,
+      restoredFrom: null,
+      minRevision,
+    });
+  assert.equal(keyOf(1), keyOf(2));
+  assert.notEqual(keyOf(1), keyOf(1, 'other'));
+});

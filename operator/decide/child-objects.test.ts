@@ -255,3 +255,25 @@ test("the follower reads the source's root password from any key of a Secret", (
     },
   );
 });
+
+test('every optional object is pruned once it is turned off', () => {
+  const spec = { networkPolicy: { clientsFrom: [] }, bootstrap: { follow: { endpoints: ['http://etcd:2379'] } } };
+  const children = childObjects(clusterOf(spec, { hasFormed: true }), desired, nothingLive);
+  assert.deepEqual(summary(children.filter(({ kind }) => !prunedKinds.includes(kind))), ['StatefulSet db']);
+});
+
+test("a peer Service with the cluster's name also serves the clients", () => {
+  const children = childObjects(clusterOf({ services: { peerServiceName: 'db' } }), desired, nothingLive);
+  assert.deepEqual(
+    summary(children).filter((name) => name.startsWith('Service')),
+    ['Service db', 'Service db-leader'],
+  );
+  assert.equal(named<Service>(children, 'Service', 'db')?.spec?.clusterIP, 'None');
+});
+
+test('read replicas that the spec no longer has get their deleted StatefulSet back', () => {
+  const withReaders = { ...desired, setReplicas: { Voters: 3, Readers: 1 } };
+  assert.ok(summary(childObjects(clusterOf(), withReaders, nothingLive)).includes('StatefulSet db-read'));
+  const withheld = childObjects(clusterOf(), { ...withReaders, withholdsSets: true }, nothingLive);
+  assert.doesNotMatch(summary(withheld).join(), /StatefulSet/);
+});

@@ -12,6 +12,7 @@ import {
   reportedStatusOf,
 } from '../observe/testing/healthy.ts';
 import type { Observed } from '../observe/types.ts';
+import { testViews } from '../procedures/testing/rule-cases.ts';
 import { viewOf } from '../view/cluster-view.ts';
 import { decide } from './decide.ts';
 import { desiredStateOf } from './desired-state.ts';
@@ -106,4 +107,51 @@ test('voters are placed as initial members only before the bootstrap, and only o
   assert.equal(places({}, null, { bootstrap: { restore } }), false, 'the shared claim may be tied to one node');
   assert.equal(places({ founding: { cluster_id: 'a1', founders: [] } }, {}), false);
   assert.equal(places({ hasFormed: true }, {}), false);
+});
+
+const unknownMembers = { configuration: null, pdb: null };
+
+testViews((view) => desiredStateOf(view, true).mayApply, {
+  'no object is written before the image is recorded': [{ status: { image: undefined } }, false],
+  'no object is written before the size is recorded': [{ status: { target: undefined } }, false],
+  'no object is written in a terminating namespace': [{ observed: { isNamespaceTerminating: true } }, false],
+});
+
+testViews((view) => desiredStateOf(view, true).minAvailable, {
+  'a disabled budget is not created': [{ spec: { disruption: { mode: 'Disabled' } } }, null],
+  'the budget stays as it is while the membership is unknown': [
+    { observed: { ...unknownMembers, pdb: { minAvailable: 4, disruptionsAllowed: 0 } } },
+    4,
+  ],
+  'without any known voter, the budget protects the target size': [
+    { spec: { replicas: 5 }, observed: { ...unknownMembers, instances: [] } },
+    3,
+  ],
+  'the budget does not count a surplus learner': [{ learners: ['db-3'] }, 2],
+  'there is no budget until a hibernated cluster has resumed': [
+    { status: { hibernation: { replicas: 3, readReplicas: 0 } } },
+    null,
+  ],
+});
+
+testViews((view) => desiredStateOf(view, true).setReplicas, {
+  'a recreated StatefulSet includes a surplus member without pod and volume': [
+    { voters: 4, changes: { 'db-3': { pod: null, volume: null } } },
+    { Voters: 4, Readers: 0 },
+  ],
+  'a recreated StatefulSet includes every volume that may have data': [
+    { changes: { 'db-read-1': { pod: null } }, observed: unknownMembers },
+    { Voters: 3, Readers: 2 },
+  ],
+  'a resuming cluster starts with the sizes that it hibernated with': [
+    { status: { hibernation: { replicas: 5, readReplicas: 1 } } },
+    { Voters: 5, Readers: 1 },
+  ],
+});
+
+testViews((view) => desiredStateOf(view, true).leaderPod, {
+  'the leader Service does not route to a terminating leader': [
+    { changes: { 'db-0': { pod: { deletionDueMs: 0 } } } },
+    null,
+  ],
 });

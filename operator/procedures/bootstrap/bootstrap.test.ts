@@ -1,9 +1,10 @@
-/** Tests bootstrap from a snapshot. decide.test.ts covers bootstrap without one. */
+/** Tests the steps of a bootstrap. decide.test.ts checks the invariants of a whole one. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ApiBootstrap } from '../../../client/api/membership.ts';
 import type { ApiStatus } from '../../../client/api/status.ts';
+import { REVISION_GAP, restoreTimeAfter } from '../../../node/formats/revision-clock.ts';
 import { urlDigest } from '../../api/restore.ts';
 import type { RaftClusterStatus } from '../../api/types.ts';
 import { decide } from '../../decide/decide.ts';
@@ -22,8 +23,18 @@ import {
   votersSet,
 } from '../../observe/testing/healthy.ts';
 import type { Observed, ObservedInstance } from '../../observe/types.ts';
+import type { ClusterView } from '../../view/cluster-view.ts';
 import { viewOf } from '../../view/cluster-view.ts';
 import { digest } from '../../view/digest.ts';
+import {
+  assertActs,
+  type Changes,
+  type InstanceChange,
+  type Scene,
+  testRule,
+  testViews,
+} from '../testing/rule-cases.ts';
+import { bootstrapCluster, finishBootstrap } from './bootstrap.ts';
 
 const url = 'https://backups/1';
 const source = urlDigest(url);
@@ -182,4 +193,132 @@ test('all initial members receive the time of the restore', () => {
   const sent = actionWith({ founding: saved.status.founding });
   assert.ok(sent?.kind === 'Bootstrap');
   assert.equal(sent.record.restored_at_ms, Date.parse(clusterOf().metadata.creationTimestamp));
+});
+
+const empty: InstanceChange = { isEmpty: true };
+const fresh = (changes: Changes = {}, status: RaftClusterStatus = {}): Scene => ({
+  status: { ...before, ...status },
+  changes: { 'db-0': empty, 'db-1': empty, 'db-2': empty, ...changes },
+  observed: { configuration: null },
+});
+const third = (change: InstanceChange) => fresh({ 'db-2': { ...empty, ...change } });
+const plainRecord = { cluster_id: clusterId, founders: founding.founders };
+const sending = (changes: Changes = {}) => fresh(changes, { founding: plainRecord });
+const otherSnapshot = { pod: { snapshot: 'other' } };
+const STARTED = /^Record db: Bootstrapping cluster \w+ with db-0, db-1, db-2$/;
+const WAITING = 'Wait: waiting for all initial members';
+const OUTDATED = 'Wait: waiting for the StatefulSet to be updated with the snapshot to restore';
+const RESIZED = 'ScaleSet db: the initial members must run to bootstrap the cluster';
+const TOO_FEW = 'Wait: too few initial members respond with the data directory in the bootstrap record';
+
+testRule(bootstrapCluster, {
+  'a surplus empty pod is no initial member': [fresh({ 'db-3': empty }), STARTED],
+  'a new number of read replicas applies before the bootstrap': [
+    { ...fresh({}, { target: { replicas: 3, readReplicas: 0, generation: 1 } }), spec: { readReplicas: 1 } },
+    /^Record db: Changed the size to .* before bootstrap$/,
+  ],
+  'the bootstrap waits for a terminating pod': [
+    fresh({ 'db-3': { ...empty, pod: { deletionDueMs: 0 } } }),
+    `${WAITING} | pod db-3 is being deleted`,
+  ],
+  'the bootstrap waits for a terminating volume': [
+    fresh({ 'db-3': { pod: null, volume: { isTerminating: true } } }),
+    `${WAITING} | volume data-db-3 is being deleted`,
+  ],
+  'the bootstrap waits for a member of another cluster': [
+    fresh({ 'db-3': { volume: { isReleased: true } } }),
+    `${WAITING} | db-3 belongs to cluster ${clusterId}`,
+  ],
+  'the bootstrap names a parked initial member': [
+    third({ reports: { reason: 'Damaged' } }),
+    `${WAITING} | db-2 is parked: Damaged`,
+  ],
+  'the bootstrap names an initial member without a volume': [
+    third({ volume: null }),
+    `${WAITING} | db-2 has no volume`,
+  ],
+  'the bootstrap names an initial member without a pod': [
+    third({ pod: null, volume: null }),
+    /^Wait: waiting for all initial members \| pod db-2 does not exist yet/,
+  ],
+  'a terminating pod with another snapshot is not deleted again': [
+    third({ pod: { snapshot: 'other', deletionDueMs: 0 } }),
+    /^Wait: waiting for all initial members \| pod db-2 is being deleted/,
+  ],
+  'a pod with another snapshot stays while a new pod would have it too': [
+    { ...third(otherSnapshot), set: { snapshot: 'other' } },
+    OUTDATED,
+  ],
+  'a pod with another snapshot stays until the new template is observed': [
+    { ...third(otherSnapshot), set: { isObserved: false } },
+    OUTDATED,
+  ],
+  'the bootstrap record waits for a deleted StatefulSet': [
+    { ...sending(), set: null },
+    'Wait: the StatefulSet is being created',
+  ],
+  'a StatefulSet that skips an initial member is reset': [{ ...sending(), set: { start: 1 } }, RESIZED],
+  'a quorum of the initial members receives the bootstrap record': [
+    sending({ 'db-1': { ...empty, reports: null } }),
+    'Bootstrap db-0, db-2: the bootstrap record is saved in the status',
+  ],
+  'the plan names initial members that are gone or cannot fetch the snapshot': [
+    {
+      ...sending(),
+      voters: 1,
+      changes: { 'db-0': empty, 'db-1': { ...empty, reports: null, pod: { fetchError: 'not found' } } },
+    },
+    `${TOO_FEW} | pod db-1 cannot fetch the snapshot: not found | db-2 is not responding`,
+  ],
+});
+
+const late = (change: InstanceChange = {}, record = plainRecord): Scene => ({
+  status: { founding: record },
+  changes: { 'db-2': { ...empty, ...change } },
+});
+const LATE =
+  'Bootstrap db-2: the cluster is bootstrapped, but this initial member has not accepted the bootstrap record yet';
+
+testRule(finishBootstrap, {
+  'a late initial member receives the bootstrap record': [late(), LATE],
+  'a late initial member receives the record also without a quorum': [
+    { ...late(), observed: { configuration: null } },
+    LATE,
+  ],
+  'a removed initial member does not receive the bootstrap record': [{ ...late(), voters: 2 }, null],
+  'a new data directory does not receive the bootstrap record': [
+    { ...late({ reports: { incarnation: 'new' } }), observed: { configuration: null } },
+    null,
+  ],
+  'the bootstrap record of a cluster before its quorum recovery is not sent': [
+    late({}, { ...plainRecord, cluster_id: 'former' }),
+    null,
+  ],
+});
+
+function restoreTimeIn(view: ClusterView) {
+  const { action } = assertActs(bootstrapCluster(view));
+  return action.kind === 'Record' && action.status.founding?.restored_at_ms;
+}
+
+const since = '2026-01-02T03:04:05Z';
+/** Far ahead of the revision clock, so that the revision decides the time. */
+const LAST_REVISION = 100 * REVISION_GAP;
+
+function restoringInPlace(lastBackup?: string): Scene {
+  const fetched = { ...empty, pod: { snapshot: source } };
+  const former = { clusterID: clusterId, revision: LAST_REVISION, lastBackup, hadAuthentication: false };
+  const status: RaftClusterStatus = { restored: { from: url }, restore: { step: 'Bootstrapping', since, former } };
+  return { ...fresh({ 'db-0': fetched, 'db-1': fetched, 'db-2': fetched }, status), spec: restore };
+}
+
+testViews(restoreTimeIn, {
+  'a restore in place continues after the revision of its last backup': [
+    restoringInPlace('last'),
+    restoreTimeAfter(LAST_REVISION, Date.parse(since)),
+  ],
+  'a restore in place without a last backup also skips a possible quorum recovery': [
+    restoringInPlace(),
+    restoreTimeAfter(LAST_REVISION + REVISION_GAP, Date.parse(since)),
+  ],
 });

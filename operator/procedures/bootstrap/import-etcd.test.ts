@@ -17,6 +17,8 @@ import {
 } from '../../observe/testing/healthy.ts';
 import type { Observed, ObservedInstance } from '../../observe/types.ts';
 import { viewOf } from '../../view/cluster-view.ts';
+import { type InstanceChange, type Scene, testRule } from '../testing/rule-cases.ts';
+import { awaitEtcdVolumes, awaitImport } from './import-etcd.ts';
 
 const spec = { bootstrap: { etcd: {} }, storage: { reclaimPolicy: 'Delete' } } as const;
 const snapshot = 'etcd:3:.';
@@ -134,4 +136,57 @@ test('retained volumes do not start under another peer Service', () => {
   const { plan, desired } = beforeImport({ instances });
   assert.match(plan.blockers[0]!, /peerServiceName old/);
   assert.equal(desired.mayApply, false);
+});
+
+const importing = (third: InstanceChange, name = 'db-2'): Scene => ({
+  spec,
+  status: { hasFormed: false, clusterID: undefined },
+  set: { snapshot },
+  changes: {
+    'db-0': { pod: { snapshot } },
+    'db-1': { pod: { snapshot } },
+    'db-2': { pod: { snapshot } },
+    [name]: third,
+  },
+  observed: { configuration: null },
+});
+const wrong = { snapshot: 'etcd:3:wrong' };
+const IMPORTING = /^Wait: waiting for the members to import etcd's data/;
+
+testRule(awaitImport, {
+  'only the pod with outdated import settings is deleted': [
+    importing({ pod: wrong }),
+    'DeletePod db-2: the settings of the import have changed',
+  ],
+  'a terminating pod with outdated import settings is not deleted again': [
+    importing({ pod: { ...wrong, deletionDueMs: 0 } }),
+    IMPORTING,
+  ],
+  'a surplus pod keeps its import settings': [importing({ pod: wrong }, 'db-3'), IMPORTING],
+  'an import waits for a missing pod': [importing({ pod: null }), IMPORTING],
+  'a pod keeps its import settings while a new pod would have them too': [
+    { ...importing({ pod: wrong }), set: wrong },
+    IMPORTING,
+  ],
+  'a pod keeps its import settings until the new template is observed': [
+    { ...importing({ pod: wrong }), set: { snapshot, isObserved: false } },
+    IMPORTING,
+  ],
+});
+
+const unbound: InstanceChange = { volume: { phase: 'Pending' } };
+
+testRule(awaitEtcdVolumes, {
+  "the plan says how to save etcd's terminating volume": [
+    { ...importing({ volume: { isTerminating: true } }), set: null },
+    "Wait: waiting to take over etcd's volumes | volume data-db-2 is being deleted: to keep its data, set the reclaim policy of its PersistentVolume to Retain",
+  ],
+  'unbound claims do not count toward the majority of an import': [
+    { ...importing({}), set: null, changes: { 'db-1': unbound, 'db-2': unbound } },
+    /\| only 1 of 3 claims named data-db-N are bound/,
+  ],
+  'the volumes of an import are not checked once its StatefulSet exists': [
+    importing({ volume: { isTerminating: true } }),
+    null,
+  ],
 });

@@ -13,6 +13,8 @@ import {
 } from '../../observe/testing/healthy.ts';
 import type { Comparison, Observed, ObservedInstance } from '../../observe/types.ts';
 import { viewOf } from '../../view/cluster-view.ts';
+import { testRule } from '../testing/rule-cases.ts';
+import { handleDataMismatch } from './data-mismatch.ts';
 
 const differs = (members: readonly string[], isDecided = true): Comparison => ({ kind: 'Differs', members, isDecided });
 const noted = (...members: string[]): RaftClusterStatus => ({ dataMismatch: { members, isDecided: true, since: 's' } });
@@ -120,4 +122,42 @@ test('recovery uses a divergent survivor only if the user names it', () => {
   assert.match(consenting().plan.blockers.join(), /data of db-0 differs from the former majority's: set spec/);
   const { action } = consenting('db-0');
   assert.ok(action?.kind === 'Record' && action.status.quorumRecovery?.survivor === 'db-0');
+});
+
+const found = (status: RaftClusterStatus, members: readonly string[], isDecided = true) => ({
+  status,
+  observed: { comparison: differs(members, isDecided) },
+});
+const leaderless = { reports: { role: 'Follower', leader: 0 } } as const;
+const NO_LEADER = "Wait: the data of db-1 differs from the majority's | no member can join until the leader responds";
+
+testRule(handleDataMismatch, {
+  'a mismatch stays recorded while no member reports a result': [
+    { status: noted('db-1'), observed: { comparison: { kind: 'Unknown' } } },
+    null,
+  ],
+  'a further divergent member is recorded': [
+    found(noted('db-1'), ['db-1', 'db-2']),
+    /^Record db-1: The data of db-1, db-2 differs/,
+  ],
+  'a change of the divergent members is recorded': [
+    found(noted('db-1', 'db-2'), ['db-0', 'db-2']),
+    /^Record db-0: The data of db-0, db-2 differs/,
+  ],
+  'the loss of the agreeing majority is recorded': [
+    found(noted('db-1'), ['db-1'], false),
+    /^Record db-1: The members' data differs, and no majority agrees/,
+  ],
+  'no member joins during a mismatch while the leader does not respond': [
+    { ...found(noted('db-1'), ['db-1']), changes: { 'db-0': { reports: null } } },
+    NO_LEADER,
+  ],
+  'no member joins during a mismatch while there is no leader': [
+    { ...found(noted('db-1'), ['db-1']), changes: { 'db-0': leaderless, 'db-1': leaderless, 'db-2': leaderless } },
+    NO_LEADER,
+  ],
+  'no member joins while a divergent leader has no successor': [
+    { ...found(noted('db-0'), ['db-0']), changes: { 'db-1': { reports: null }, 'db-2': { reports: null } } },
+    "Wait: the data of db-0 differs from the majority's | db-0 is the leader, and no other voter can take over | no member can join until the leader changes or the CORRUPT alarm is disarmed",
+  ],
 });

@@ -22,6 +22,8 @@ import { warnPending } from '../../observe/testing/warnings.ts';
 import type { Observed, ObservedInstance, VolumeView } from '../../observe/types.ts';
 import { viewOf } from '../../view/cluster-view.ts';
 import { endangeredData } from '../../view/last-copy.ts';
+import { testRule } from '../testing/rule-cases.ts';
+import { heal } from './heal.ts';
 
 const minutesAgo = (minutes: number): string => new Date(startMs - minutes * 60_000).toISOString();
 
@@ -402,4 +404,15 @@ test('the plan explains how to free a pod whose local disk was lost before it jo
     whyNot({ ...losing({ pod, volume }, 60), configuration: configurationOf(2) }),
     /node n9.* is gone.*delete/,
   );
+});
+
+const damaged = { 'db-2': { reports: { state: 'Parked', reason: 'Damaged' } } } as const;
+
+testRule(heal, {
+  'a damaged member is removed': [{ changes: damaged }, /^RemoveMember db-2: /],
+  'no second replacement starts during the first': [
+    { changes: damaged, status: { replacing: { name: 'db-1', memberID: '2', incarnation: 'i1', since: 's' } } },
+    null,
+  ],
+  'a damaged surplus member is left to the scale-down': [{ changes: damaged, spec: { replicas: 2 } }, null],
 });

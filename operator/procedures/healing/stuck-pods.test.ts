@@ -16,6 +16,7 @@ import type { ObservedInstance, PodView, SetView } from '../../observe/types.ts'
 import { isoTime, viewOf } from '../../view/cluster-view.ts';
 import { computeRevision } from '../../view/rollout-state.ts';
 import { skip } from '../rule.ts';
+import { type InstanceChange, type PodChange, type Scene, testRule } from '../testing/rule-cases.ts';
 import { stuckPods } from './stuck-pods.ts';
 
 const unscheduled: Partial<PodView> = {
@@ -142,3 +143,59 @@ for (const [name, situation] of Object.entries(kept))
   test(`a pod with a startup error of Node.js stays if ${name}`, () => {
     assert.deepEqual(stuckPods(viewWithBrokenAgent(situation)), skip);
   });
+
+const third = (pod: PodChange, more: InstanceChange = {}): Scene => ({
+  changes: { 'db-2': { reports: null, pod: { isReady: false, createdMs: 0, ...pod }, ...more } },
+});
+const unreadyNode = { ...podOf(2).node!, isReady: false };
+const fetching: PodChange = { phase: 'Pending', snapshot: 'url', fetchError: 'not found' };
+const restoring = { foreignInitContainer: 'restore-wait' };
+const formerVolume = { volume: { ownerUid: 'former' } };
+const spread: PodChange = { ...unscheduled, unschedulable: { causes: ['TopologySpread'], message: 'spread' } };
+const adopting = { status: { hasFormed: false } };
+
+testRule(stuckPods, {
+  'a terminating pod without a claim is not deleted again': [
+    third({ ...unscheduled, deletionDueMs: startMs }, { volume: null }),
+    null,
+  ],
+  'a pod on an unready node is not reported within its grace period': [
+    third({ node: unreadyNode, deletionDueMs: startMs + 1 }),
+    null,
+  ],
+  'a pod on an unready node is reported after its grace period': [
+    third({ node: unreadyNode, deletionDueMs: startMs }),
+    /^cannot confirm that pod db-2 has stopped: bring node node-2 back/,
+  ],
+  'a pod that fetches an obsolete snapshot is deleted': [
+    third(fetching),
+    'DeletePod db-2: it cannot fetch a snapshot that it no longer needs',
+  ],
+  'a terminating pod that fetches a snapshot is not deleted again': [
+    third({ ...fetching, deletionDueMs: startMs }),
+    null,
+  ],
+  'a pod with a past fetch error stays if its member responds': [third(fetching, { reports: {} }), null],
+  'a pod that fetches a snapshot stays before the bootstrap': [{ ...third(fetching), ...adopting }, null],
+  'a pod that fetches a snapshot stays while a new pod would fetch it too': [
+    { ...third(fetching), set: { snapshot: 'url' } },
+    null,
+  ],
+  'a pod that fetches a snapshot stays until the new template is observed': [
+    { ...third(fetching), set: { isObserved: false } },
+    null,
+  ],
+  'a pod that fetches a snapshot stays without a StatefulSet': [{ ...third(fetching), set: null }, null],
+  'a pod that fetches a snapshot stays while its files may be being restored': [
+    third({ ...fetching, ...restoring }, formerVolume),
+    null,
+  ],
+  'a pod that the initial spread keeps from an existing volume is deleted': [
+    { ...third(spread, formerVolume), ...adopting },
+    'DeletePod db-2: the initial spread keeps it away from its volume',
+  ],
+  'a pod that the initial spread holds stays if it restores files': [
+    { ...third({ ...spread, ...restoring }, formerVolume), ...adopting },
+    null,
+  ],
+});

@@ -5,7 +5,9 @@ import { decide } from '../../decide/decide.ts';
 import { volumeView } from '../../observe/members/volume-view.ts';
 import { clusterId, clusterOf, ledInstances, settledOf } from '../../observe/testing/healthy.ts';
 import type { Observed, VolumeView } from '../../observe/types.ts';
-import { viewOf } from '../../view/cluster-view.ts';
+import { type ClusterView, viewOf } from '../../view/cluster-view.ts';
+import { type Scene, testRule, testViews } from '../testing/rule-cases.ts';
+import { foreignVolumeProblems, foreignVolumes, usableSize } from './foreign-volumes.ts';
 
 function claim(metadata: object): VolumeView {
   const spec = { resources: { requests: { storage: '1Gi' } } };
@@ -47,4 +49,40 @@ test("an etcd's claim that an earlier operator took over stays in use, and is de
 test("a bare claim that already holds a member's data is adopted", () => {
   const { action } = decide(viewOf(runningOn(claim({}))));
   assert.ok(action?.kind === 'MarkVolume' && !action.isBorrowed);
+});
+
+const etcdClaim = { pod: null, volume: { incarnation: null, clusterId: null, otherApplication: 'etcd' } };
+const unformed: Scene = { status: { hasFormed: false, clusterID: undefined }, observed: { configuration: null } };
+const importing = { replicas: 5, readReplicas: 1, bootstrap: { etcd: {} } };
+
+testRule(foreignVolumes, {
+  "another application's volume blocks the bootstrap": [
+    { ...unformed, changes: { 'db-2': etcdClaim } },
+    /\| volume data-db-2 belongs to the application "etcd": set spec\.bootstrap\.etcd /,
+  ],
+  "another application's volume beyond the size does not block the bootstrap": [
+    { ...unformed, changes: { 'db-3': etcdClaim } },
+    null,
+  ],
+  "another application's volume does not stop a running cluster": [
+    { spec: { replicas: 5 }, changes: { 'db-3': etcdClaim } },
+    null,
+  ],
+});
+
+const usable = (view: ClusterView) => [
+  usableSize(view, 'Voters'),
+  usableSize(view, 'Readers'),
+  foreignVolumeProblems(view).length,
+];
+
+testViews(usable, {
+  "an import may use etcd's volumes for voters only": [
+    { ...unformed, spec: importing, changes: { 'db-3': etcdClaim, 'db-read-0': etcdClaim } },
+    [5, 0, 1],
+  ],
+  "after an import, only members may use etcd's volumes": [
+    { spec: importing, changes: { 'db-2': etcdClaim, 'db-3': etcdClaim } },
+    [3, 1, 1],
+  ],
 });

@@ -13,6 +13,8 @@ import {
 import type { Observed, ObservedInstance, VolumeView } from '../../observe/types.ts';
 import { statusOf } from '../../status/status-of.ts';
 import { viewOf } from '../../view/cluster-view.ts';
+import { type InstanceChange, type Scene, testViews } from '../testing/rule-cases.ts';
+import { originalLocation } from './moved-cluster.ts';
 
 const unformed = { hasFormed: false, clusterID: undefined };
 const silent = { configuration: null, configurationError: 'no member has a leader' };
@@ -57,4 +59,31 @@ test('the origin of volumes marked by an earlier release comes from their member
     decide(viewOf(settledOf({}, {}, { instances, ...silent }))).plan.reason;
   assert.equal(reasonOf(listing(members)), 'the members cannot reach each other under this name and namespace');
   assert.match(reasonOf(listing(configurationOf(3).members)), /^a linearizable read failed/);
+});
+
+const both = (change: InstanceChange): Scene => ({
+  status: unformed,
+  observed: silent,
+  changes: { 'db-0': change, 'db-1': change },
+});
+const elsewhere = { home: 'shop/db' };
+
+function listedAt(domain: string): Scene {
+  const members = [0, 1].map((ordinal) => memberOf(ordinal, { peer_address: `db-${ordinal}.${domain}:2380` }));
+  return { ...both({ reports: { members } }), status: {} };
+}
+
+testViews(originalLocation, {
+  'two volumes from elsewhere are a moved cluster': [both({ volume: elsewhere }), 'shop/db'],
+  'empty volumes from elsewhere are not a moved cluster': [both({ volume: { ...elsewhere, clusterId: null } }), null],
+  'retained volumes from elsewhere are not a moved cluster': [
+    both({ volume: { ...elsewhere, isReleased: true } }),
+    null,
+  ],
+  'members that have a quorum are not a moved cluster': [{ ...both({ volume: elsewhere }), observed: {} }, null],
+  'a peer address with a cluster domain reveals the original location': [
+    listedAt('old-peers.shop.svc.cluster.local'),
+    'shop/old',
+  ],
+  'a peer address of another form reveals no location': [listedAt('example.com'), null],
 });

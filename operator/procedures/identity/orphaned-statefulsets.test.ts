@@ -15,6 +15,8 @@ import {
 } from '../../observe/testing/healthy.ts';
 import type { Observed, PodView } from '../../observe/types.ts';
 import { viewOf } from '../../view/cluster-view.ts';
+import { type Scene, testRule } from '../testing/rule-cases.ts';
+import { orphanedStatefulSets } from './orphaned-statefulsets.ts';
 
 /** A recreated RaftCluster whose predecessor's last pod is still terminating. */
 function beside(former: Partial<PodView>): Observed {
@@ -69,4 +71,28 @@ test('restored pods of an older operator are adopted with the owner that their v
   const instances = [instanceOf(0, { volume: volumeOf(0, { ownerUid: 'former' }) })];
   const { action } = decide(viewOf(observedOf({ cluster: { ...clusterOf(), status: {} }, instances })));
   assert.deepEqual(action?.kind === 'Record' && action.status, { adoptedUID: 'former' });
+});
+
+const restoredPods: Scene = {
+  set: null,
+  status: { hasFormed: undefined },
+  changes: { 'db-0': { pod: { madeForUid: 'former' } } },
+};
+
+testRule(orphanedStatefulSets, {
+  'restored pods are adopted with the owner that their template names': [
+    restoredPods,
+    'Record db: Adopting the pods of an earlier RaftCluster without a restart',
+  ],
+  'restored pods are adopted only once': [
+    { ...restoredPods, status: { hasFormed: undefined, adoptedUID: 'former' } },
+    null,
+  ],
+  'a bootstrapped cluster does not take on the owner of a stray pod': [{ ...restoredPods, status: {} }, null],
+  "a RaftCluster's own orphaned pods need no adoption": [{ ...restoredPods, changes: {} }, null],
+  "a RaftCluster's own orphaned StatefulSet needs no adoption": [{ set: { ownerUid: null } }, null],
+  'an orphaned StatefulSet that names no owner needs no adoption': [
+    { set: { ownerUid: null, madeForUid: null } },
+    null,
+  ],
 });

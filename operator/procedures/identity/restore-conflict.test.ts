@@ -15,6 +15,8 @@ import {
 import type { VolumeView } from '../../observe/types.ts';
 import { viewOf } from '../../view/cluster-view.ts';
 import { digest } from '../../view/digest.ts';
+import { type Scene, testViews, type VolumeChange } from '../testing/rule-cases.ts';
+import { conflictingVolumes } from './restore-conflict.ts';
 
 function made(spec: RaftClusterSpecInput, volume: Partial<VolumeView>) {
   const target = { replicas: 3, readReplicas: 0, generation: 1 };
@@ -74,4 +76,18 @@ test('volumes are marked with the restore source, even after it is removed from 
   assert.equal(marked(restored, null), restoredFrom);
   assert.equal(marked({}, restoredFrom), restoredFrom);
   assert.equal(marked({}, null), null);
+});
+
+const restoringOver = (volume: VolumeChange | null): Scene => ({
+  spec: { bootstrap: { restore: { url: 'https://backups/1' } } },
+  status: { hasFormed: false, clusterID: undefined },
+  voters: 1,
+  changes: { 'db-0': { volume: volume && { ownerUid: 'former', ...volume } } },
+});
+
+testViews(conflictingVolumes, {
+  "a deleted RaftCluster's data conflicts with a restore": [restoringOver({}), ['data-db-0']],
+  'an empty volume does not conflict with a restore': [restoringOver({ clusterId: null }), []],
+  'a retained volume does not conflict with a restore': [restoringOver({ isReleased: true }), []],
+  'a pod without a volume does not conflict with a restore': [restoringOver(null), []],
 });

@@ -1,4 +1,5 @@
-/** Tests when a healthy member is removed. decide.test.ts checks that this never breaks quorum. */
+/** Tests which member is removed, and when. decide.test.ts checks that this never breaks quorum. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { decide } from '../../decide/decide.ts';
@@ -14,7 +15,9 @@ import {
   votersSet,
 } from '../../observe/testing/healthy.ts';
 import type { ObservedInstance, PodView } from '../../observe/types.ts';
-import { isoTime, viewOf } from '../../view/cluster-view.ts';
+import { type ConfiguredView, isoTime, viewOf } from '../../view/cluster-view.ts';
+import { assertActs, type Changes, type Scene, testViews } from '../testing/rule-cases.ts';
+import { scaleDown } from './scale-down.ts';
 
 const NO_CAPACITY = '0/4 nodes are available: 4 Insufficient cpu';
 
@@ -103,4 +106,46 @@ test('a scale-down waits if the leader is lost right after it has confirmed the 
   const { action, plan } = decide(viewOf(settledOf({}, {}, { instances, sets, configuration: configurationOf(4) })));
   assert.equal(action, null);
   assert.match(plan.blockers.join(), /db-3 is not removed yet/);
+});
+
+const fromFive = (changes: Changes): Scene => ({ voters: 5, changes });
+const terminating = { volume: { isTerminating: true } };
+const silent = { reports: null };
+
+testViews((view: ConfiguredView) => assertActs(scaleDown(view)).subject, {
+  'the highest ordinal is removed first': [fromFive({}), 'db-4'],
+  'a member with a terminating volume is removed before a healthy one': [fromFive({ 'db-3': terminating }), 'db-3'],
+  'an unavailable member is removed before one with a terminating volume': [
+    fromFive({ 'db-3': silent, 'db-4': terminating }),
+    'db-3',
+  ],
+  'of two unavailable members, the higher ordinal is removed first': [
+    fromFive({ 'db-3': silent, 'db-4': silent }),
+    'db-4',
+  ],
+  'a member that runs without a visible claim counts as healthy': [fromFive({ 'db-3': { volume: null } }), 'db-4'],
+});
+
+const drainedLongAgo = (kind: string, incarnation = 'i4'): Scene => ({
+  voters: 5,
+  status: { leaving: { name: 'db-4', incarnation, since: isoTime(startMs - 60_000) } },
+  observed: { blocked: [{ kind, key: '', task: '', cause: 'Failed', problem: '', advice: null, attempts: 1 }] },
+});
+
+function stepBeforeRemoval(view: ConfiguredView): string | null {
+  const { first } = assertActs(scaleDown(view));
+  return first === undefined ? null : assertActs(first).action.kind;
+}
+
+testViews(stepBeforeRemoval, {
+  'a member without a pod is not drained': [fromFive({ 'db-4': { pod: null } }), null],
+  'a terminating pod is not drained': [fromFive({ 'db-4': { pod: { deletionDueMs: startMs } } }), null],
+  'a pod that has not started is not drained': [
+    fromFive({ 'db-4': { ...silent, pod: { phase: 'Pending', isReady: false } } }),
+    null,
+  ],
+  'a pod that has long been ready is drained': [fromFive({ 'db-4': { pod: { readyChangedMs: 0 } } }), 'Record'],
+  'a failing removal is retried without a new drain': [drainedLongAgo('RemoveMember'), null],
+  'another failing action does not prevent a new drain': [drainedLongAgo('GrowVolume'), 'Record'],
+  'the drain of another member does not count': [drainedLongAgo('RemoveMember', 'earlier'), 'Record'],
 });

@@ -1,4 +1,5 @@
 /** Tests volume sizing: when volumes expand, when an expansion is reverted, and when it requires a pod restart. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { RaftClusterSpecInput, RaftClusterStatus } from '../../api/types.ts';
@@ -15,6 +16,8 @@ import {
 import type { ObservedInstance, PodView, VolumeView } from '../../observe/types.ts';
 import { statusOf } from '../../status/status-of.ts';
 import { type ClusterView, viewOf } from '../../view/cluster-view.ts';
+import { type Changes, type Scene, testRule } from '../testing/rule-cases.ts';
+import { chooseLargerSize, expandVolumes, revertExpansion } from './expand-volumes.ts';
 
 const gibibytes = (count: number): number => count * 2 ** 30;
 
@@ -207,4 +210,92 @@ test('volumes expand even while full disks have broken the quorum', () => {
   const { observed } = filling(2, { spec });
   const stopped = { ...observed, configuration: null, configurationError: 'nobody answers' };
   assert.equal(decide(viewOf(stopped)).action?.kind, 'GrowVolume');
+});
+
+const withVolume = (volume: Partial<VolumeView>, name = 'db-1'): Scene => ({
+  spec: { storage: { size: '1Gi' } },
+  changes: { [name]: { volume } },
+});
+const small = { requestedBytes: gibibytes(0.5), capacityBytes: gibibytes(0.5) };
+const overdrawn = { ...small, requestedBytes: gibibytes(2) };
+
+testRule(expandVolumes, {
+  'a small volume expands to the size in the spec': [
+    withVolume(small),
+    'GrowVolume data-db-1: spec.storage.size is 1Gi',
+  ],
+  'the plan names a volume whose class forbids expansion': [
+    withVolume({ ...small, canExpand: false }),
+    'volume data-db-1 cannot be expanded: its storage class does not allow it',
+  ],
+  'a surplus volume does not expand': [withVolume(small, 'db-3'), null],
+  'an unbound claim does not expand': [withVolume({ ...small, phase: 'Pending' }), null],
+});
+testRule(revertExpansion, {
+  'a request beyond the desired size is lowered': [
+    withVolume(overdrawn),
+    'GrowVolume data-db-1: the volume cannot be expanded beyond 1Gi',
+  ],
+  'a request is not lowered to the capacity': [withVolume({ requestedBytes: gibibytes(2) }), null],
+  'the request of an unbound claim is not lowered': [withVolume({ ...overdrawn, capacityBytes: null }), null],
+});
+for (const [kind, volume] of [
+  ['terminating', { isTerminating: true }],
+  ['retained', { isReleased: true }],
+  ['foreign', { incarnation: null, otherApplication: 'etcd' }],
+] as const) {
+  testRule(expandVolumes, { [`a ${kind} volume does not expand`]: [withVolume({ ...small, ...volume }), null] });
+  testRule(revertExpansion, {
+    [`a ${kind} volume keeps its request`]: [withVolume({ ...overdrawn, ...volume }), null],
+  });
+}
+
+const roomy = { reports: { disk_free_bytes: gibibytes(1), disk_size_bytes: gibibytes(1) } };
+const full = { reports: { disk_free_bytes: 0, disk_size_bytes: gibibytes(1) } };
+const automatic = (changes: Changes, status: RaftClusterStatus = {}): Scene => ({
+  spec: { storage: { size: '1Gi', growTo: '4Gi' } },
+  status,
+  changes: { 'db-0': roomy, 'db-1': roomy, 'db-2': roomy, ...changes },
+});
+
+/** 8Gi was chosen before storage.growTo was lowered to 4Gi. Only db-1 may lack that size. */
+function lowered(requested: number, capacity: number, hasGrowthFailed: boolean): Scene {
+  const sized = (request: number, size: number) => ({
+    requestedBytes: gibibytes(request),
+    capacityBytes: gibibytes(size),
+  });
+  const grown = { ...roomy, volume: sized(8, 8) };
+  const changes = {
+    'db-0': grown,
+    'db-1': { ...roomy, volume: { ...sized(requested, capacity), hasGrowthFailed } },
+    'db-2': grown,
+  };
+  return automatic(changes, { volumeGrowth: { size: '8Gi', at: hoursAgo(1) } });
+}
+const LOWERED =
+  'Record db: Expanding the volumes to 4Gi: the storage cannot provide more, and storage.growTo was lowered';
+
+testRule(chooseLargerSize, {
+  'a full volume causes an expansion': [
+    automatic({ 'db-1': full }),
+    'Record db: Expanding the volumes to 2Gi: the volume of db-1 is filling up',
+  ],
+  'a full surplus volume causes no expansion': [automatic({ 'db-3': full }), null],
+  'a full terminating volume causes no expansion': [
+    automatic({ 'db-1': { ...full, volume: { isTerminating: true } } }),
+    null,
+  ],
+  'a member without a pod or volume does not hold up automatic expansion': [
+    automatic({ 'db-1': { pod: null, volume: null } }),
+    null,
+  ],
+  'an unresponsive member does not hold up automatic expansion': [automatic({ 'db-1': { reports: null } }), null],
+  'no larger size is chosen while a claim requests less than the current one': [
+    automatic({ 'db-1': { ...full, volume: small } }),
+    null,
+  ],
+  'a lowered storage.growTo replaces a size that one claim was refused': [lowered(1, 1, false), LOWERED],
+  'a lowered storage.growTo replaces a size that one volume failed to reach': [lowered(8, 1, true), LOWERED],
+  'a lowered storage.growTo does not interrupt a running expansion': [lowered(8, 1, false), null],
+  'a lowered storage.growTo cannot revert a volume that already has that capacity': [lowered(8, 4, true), null],
 });

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ApiStatus } from '../../../client/api/status.ts';
+import { RAISE_REVISION_FORMAT } from '../../../node/formats/data-formats.ts';
 import { restoredRevision } from '../../../node/formats/revision-clock.ts';
 import { annotations, labels } from '../../api/names.ts';
 import type { RaftClusterSpecInput } from '../../api/types.ts';
@@ -10,6 +11,8 @@ import { clusterOf, ledInstances, settledOf, startMs, volumeOf } from '../../obs
 import type { Observed, VolumeView } from '../../observe/types.ts';
 import { statusOf } from '../../status/status-of.ts';
 import { viewOf } from '../../view/cluster-view.ts';
+import { type Changes, testRule } from '../testing/rule-cases.ts';
+import { raiseRevision } from './raise-revision.ts';
 
 const RAISED = restoredRevision(7, startMs);
 const bare = { incarnation: null, clusterId: null, memberId: null, createdMs: startMs };
@@ -90,4 +93,37 @@ test('a claim without a recorded UID is a copy unless it was annotated for this 
   assert.equal(isCopy({ [annotations.ownerUid]: 'former' }), true);
   assert.equal(isCopy({ [annotations.ownerUid]: 'former', [annotations.claimUid]: 'u' }), false);
   assert.equal(isCopy({ [annotations.ownerUid]: 'cluster-uid', [annotations.claimUid]: 'copy' }), true);
+});
+
+const restored = (cluster_format: number, changes: Changes) => ({
+  changes: { 'db-0': { volume: marked, reports: { revision: 7, cluster_format } }, ...changes },
+});
+const RAISING = /^RaiseRevision db: /;
+const BLOCKED = 'the revision of the restored volumes cannot be raised without db-2';
+
+testRule(raiseRevision, {
+  'an older data format needs every member to raise the revision': [
+    restored(RAISE_REVISION_FORMAT - 1, { 'db-2': { reports: null } }),
+    BLOCKED,
+  ],
+  'a member with another data directory counts as absent': [
+    restored(RAISE_REVISION_FORMAT - 1, { 'db-2': { reports: { incarnation: 'new' } } }),
+    BLOCKED,
+  ],
+  'a pod without a member does not delay the new revision': [
+    restored(RAISE_REVISION_FORMAT - 1, { 'db-3': { isEmpty: true } }),
+    RAISING,
+  ],
+  'with the required data format, a quorum raises the revision': [
+    restored(RAISE_REVISION_FORMAT, { 'db-2': { reports: null } }),
+    RAISING,
+  ],
+  'the revision is not raised again once one member has reached it': [
+    restored(RAISE_REVISION_FORMAT, { 'db-2': { reports: { revision: RAISED } } }),
+    null,
+  ],
+  "the revision on a removed member's volume is ignored": [
+    { changes: { 'db-0': { reports: { revision: 7 } }, 'db-3': { volume: marked } } },
+    null,
+  ],
 });

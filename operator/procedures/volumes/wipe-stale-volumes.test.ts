@@ -4,6 +4,7 @@ import type { ApiStatus } from '../../../client/api/status.ts';
 import { ledInstances, reportedStatusOf, settledOf, volumeOf, votersSet } from '../../observe/testing/healthy.ts';
 import type { VolumeView } from '../../observe/types.ts';
 import { isConfigured, viewOf } from '../../view/cluster-view.ts';
+import { testRule } from '../testing/rule-cases.ts';
 import { wipeStaleVolumes } from './wipe-stale-volumes.ts';
 
 type Scene = {
@@ -57,3 +58,18 @@ for (const [what, scene] of [
 ] as const) {
   test(`a volume that ${what} is not wiped`, () => assert.equal(decideFor(scene).kind, 'Skip'));
 }
+
+const stale = { spec: { storage: { scaleDownPolicy: 'Delete' } }, voters: 2, changes: { 'db-2': {} } } as const;
+
+testRule(wipeStaleVolumes, {
+  'the event of a wipe names the former data directory': [
+    stale,
+    'Record db-2: Wiping volume data-db-2: it holds the data of a former member (incarnation i2)',
+  ],
+  'no volume is wiped during a replacement': [
+    { ...stale, status: { replacing: { name: 'db-1', memberID: '2', incarnation: 'i1', since: 's' } } },
+    null,
+  ],
+  'a volume beyond the target size is not wiped': [{ ...stale, spec: { ...stale.spec, replicas: 2 } }, null],
+  'no volume is wiped without a StatefulSet': [{ ...stale, set: null }, null],
+});
