@@ -128,7 +128,7 @@ export function viewScene(...scenes: readonly Scene[]): readonly [ClusterView, I
 export function assertCases<Result>(
   evaluate: (view: ClusterView, instance: Instance) => Result,
   base: Scene,
-  cases: Readonly<Record<string, readonly [NoInfer<Result>, ...Scene[]]>>,
+  cases: NoInfer<Readonly<Record<string, readonly [Result, ...Scene[]]>>>,
 ): void {
   const rows = Object.entries(cases);
   assert.deepEqual(

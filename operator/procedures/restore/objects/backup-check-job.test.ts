@@ -17,5 +17,5 @@ test('the check lists the backups as a backup pod, and does not wait for the enc
 });
 
 test('there is no Job unless the check is due', () => {
-  assert.equal(backupCheckJob(cluster, { image: 'image', checksBackups: false }), null);
+  assert.equal(backupCheckJob(cluster, { image: 'image' }), null);
 });
