@@ -16,6 +16,8 @@ export const RELEASE_PARTS = ['e2e', 'compat', 'rest'] as const;
 export type ReleasePart = (typeof RELEASE_PARTS)[number];
 
 const UNRECORDED: Duration = { seconds: 1, cpuSeconds: FAST_FILE.cpuSeconds };
+/** A file that shares a process neither starts Node.js nor loads its own imports. */
+const UNRECORDED_SHARED: Duration = { ...UNRECORDED, cpuSeconds: 0.3 };
 
 export function classify(path: string, declaration: Declaration, recorded: Duration | undefined): TestFile {
   const { needs = [], runsAlone = false, releaseOnly = false, sharesProcess = false } = declaration;
@@ -28,7 +30,8 @@ export function classify(path: string, declaration: Declaration, recorded: Durat
   if (suite === 'core' && releaseOnly) {
     throw new Error(`${path} declares releaseOnly, but CI runs the whole core suite: declare another suite`);
   }
-  return { path, suite, needs, runsAlone, releaseOnly, sharesProcess, ...(recorded ?? UNRECORDED) };
+  const duration = recorded ?? (sharesProcess && suite === 'core' ? UNRECORDED_SHARED : UNRECORDED);
+  return { path, suite, needs, runsAlone, releaseOnly, sharesProcess, ...duration };
 }
 
 /** @returns the command that runs the file before a release, or null if CI runs it */
