@@ -9,7 +9,7 @@
  */
 
 import { invariant } from '../../commands/errors.ts';
-import type { Version } from '../../engine/layout/row-values.ts';
+import { MAX_KEPT_VALUE_BYTES, type Version } from '../../engine/layout/row-values.ts';
 import type { TextSpan } from '../../keys/text-span.ts';
 import type { LeaseId } from '../../keys/types.ts';
 import { isOversized, isReusable, type LeafMemory } from './leaf-memory.ts';
@@ -70,6 +70,8 @@ export class Leaf implements TextSpan, LeafSize {
   #fields: DataView;
   /** Whether a reader may still read `#records`, which then must not be reused. */
   #hasViews = false;
+  /** The values that `forResponseAt` has copied since the last repack. */
+  #copiedBytes = 0;
   #usedBytes = 0;
   #liveBytes = 0;
   #separateBytes = 0;
@@ -208,6 +210,19 @@ export class Leaf implements TextSpan, LeafSize {
     return this.#versionWith(n, key, copy);
   }
 
+  /**
+   * A version for a response. Copies become garbage, but so does a buffer with a view at its next repack. The leaf
+   * therefore copies until the copies have cost as much as its buffer. Small values are always copied.
+   */
+  forResponseAt(n: number, key: Buffer): Version {
+    const valueBytes = this.valueBytesAt(n);
+    if (valueBytes > MAX_KEPT_VALUE_BYTES && valueBytes <= MAX_PACKED_VALUE_BYTES) {
+      if (this.#hasViews || this.#copiedBytes >= this.#records.length) return this.versionAt(n);
+      this.#copiedBytes += valueBytes;
+    }
+    return this.detachedAt(n, key, MAX_PACKED_VALUE_BYTES);
+  }
+
   /** Like `versionAt`, but keeps the object until `forgetDecoded`. A lock examines all its waiters for every request. */
   decodedAt(n: number): Version {
     this.#decoded ??= this.#offsets.map(() => undefined);
@@ -273,6 +288,7 @@ export class Leaf implements TextSpan, LeafSize {
     const staysInPlace = !this.#hasViews && records.length <= scratch.length && isReusable(records, this.#liveBytes);
     this.#records = staysInPlace ? scratch : this.#memory.allocate(this.#liveBytes);
     this.#usedBytes = 0;
+    this.#copiedBytes = 0;
     for (let n = 0; n < this.count; n += 1)
       this.#offsets[n] = this.#append(records, this.#offsets[n]!, this.#recordBytesAt(n));
     if (staysInPlace) {

@@ -246,13 +246,34 @@ test('100 MB of values of 1 to 4 KB fit in 128 MiB', () => {
   assert.equal(cache.keyCount, 40_000);
 });
 
-test('a large value pins no other memory, and a single key pins no leaf', () => {
-  const cache = cacheWith(1 << 20, 2, (n) => (n === 0 ? MAX_PACKED_VALUE_BYTES + 1 : 2000));
+test('a large value pins no other memory, and a small one pins no leaf', () => {
+  const cache = cacheWith(1 << 20, 2, (n) => (n === 0 ? MAX_PACKED_VALUE_BYTES + 1 : 1000));
   const [large, packed] = cache.find(ALL)!;
   assert.equal(large!.value!.buffer.byteLength, large!.valueBytes);
   assert.equal(cache.get(nameOf(0), large!.key, 'Request')!.value, large!.value);
   assert.notEqual(packed!.value!.buffer, VALUES.buffer);
   assert.notEqual(cache.get(nameOf(1), packed!.key, 'Request')!.value!.buffer, packed!.value!.buffer);
+});
+
+test('gets copy a value until a view is cheaper, and later writes leave that view unchanged', () => {
+  const cache = cacheWith(1 << 20, 10, () => 2000);
+  const get = (): Buffer => cache.get(nameOf(0), Buffer.from(nameOf(0)), 'Request')!.value!;
+  const isView = (): boolean => {
+    const [first, second] = [get(), get()];
+    return first.buffer === second.buffer && first.byteOffset === second.byteOffset;
+  };
+  const overwriteOften = (firstRevision: number): void => {
+    for (let n = 0; n < 20; n += 1) cache.set(nameOf(0), versionOf(nameOf(0), 2000, firstRevision + n));
+  };
+  overwriteOften(3);
+  assert.equal(isView(), false);
+  for (let n = 0; n < 20; n += 1) get();
+  assert.equal(isView(), true);
+  const view = get();
+  const expected = Buffer.from(view);
+  overwriteOften(23);
+  assertSame(view, expected);
+  assert.equal(isView(), false, 'a leaf that writes keep repacking must stay reusable');
 });
 
 test('values of 4 KB share few buffers', () => {

@@ -44,7 +44,7 @@ const MAX_PINNED_SHARE = 1 / 4;
 export type Eviction = { readonly maxBytes: number; readonly keptBytes: number };
 
 /**
- * Determines which values a lookup copies. A request limits its own copies. The reads of a batch share
+ * Determines which values a lookup copies. A request gets every cached value. The reads of a batch share
  * `MAX_COPIED_BYTES_PER_BATCH`. A reader of metadata gets only the small values that the engine's rows also have.
  */
 export type Reader = 'Request' | 'Batch' | 'Metadata';
@@ -121,14 +121,17 @@ export class RangeCache {
     this.#evictIfFull();
   }
 
-  /** The newest version of a key, null if it does not exist, or undefined if it is not cached. It pins no leaf. */
+  /**
+   * The newest version of a key, null if it does not exist, or undefined if it is not cached. Only a request's version
+   * can pin a leaf.
+   */
   get(keyText: string, key: Buffer, reader: Reader): Version | null | undefined {
     const leaf = this.#leaves[this.#indexOf(keyText)];
     if (leaf === undefined) return undefined;
     const n = leaf.positionOf(keyText);
     if (!leaf.hasAt(n, keyText)) return null;
     if (reader === 'Batch') return this.#detachForBatch(leaf, n, key);
-    return leaf.detachedAt(n, key, reader === 'Request' ? MAX_PACKED_VALUE_BYTES : MAX_KEPT_VALUE_BYTES);
+    return reader === 'Request' ? leaf.forResponseAt(n, key) : leaf.detachedAt(n, key, MAX_KEPT_VALUE_BYTES);
   }
 
   /** The versions of a range, or null unless they are cached and within the limits. They pin their leaves. */
