@@ -3,6 +3,7 @@
  * the bottleneck. The load generator shares the machine with the members.
  */
 
+import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { Command, InvalidArgumentError, Option } from 'commander';
 import { parsePositive } from '../cli/terminal/values.ts';
@@ -17,7 +18,7 @@ import { etcd } from './etcd/etcd.ts';
 import { compareWithEtcd } from './etcd/measure.ts';
 import { measureFailovers } from './failover.ts';
 import { measureFaults, parseFaults } from './faults/measure.ts';
-import { findMissingPrograms } from './faults/run-isolated.ts';
+import { HOST_PROGRAMS } from './faults/run-isolated.ts';
 import { measureIdle } from './idle.ts';
 import type { Load } from './large/load.ts';
 import { largeLoads } from './large/loads.ts';
@@ -55,7 +56,16 @@ program
     '\nThe last step runs .ci/run, which installs packages and needs a disposable Kubernetes cluster.',
   )
   .action(async ({ out }: { out?: string }) => {
-    requirePrograms('benchmark', 'go', 'iptables', 'tc', 'strace', 'kube-apiserver', 'kube-controller-manager');
+    requirePrograms(
+      ...HOST_PROGRAMS,
+      'benchmark',
+      'go',
+      'iptables',
+      'tc',
+      'strace',
+      'kube-apiserver',
+      'kube-controller-manager',
+    );
     if (out === undefined && changedFiles().length > 0)
       program.error('error: the checkout has changes, but results are kept by commit: commit them, or pass --out');
     const directory = out ?? join(cacheDirectory, 'benchmarks', readCommit().hash);
@@ -157,7 +167,7 @@ program
       only?: readonly string[];
       lastRelease: boolean;
     }) => {
-      requirePrograms('iptables', 'strace');
+      requirePrograms(...HOST_PROGRAMS, 'iptables', 'strace');
       return measureFaults(seconds * 1000, rounds, lastRelease ? 'last release' : 'etcd', only);
     },
   );
@@ -168,7 +178,7 @@ program
   .option('--seconds <n>', 'duration of each measurement', parsePositive, 15)
   .option('--only <names>', 'comma-separated cases (default: all six)', parseCases)
   .action(({ seconds, only }: { seconds: number; only?: readonly string[] }) => {
-    requirePrograms('tc', 'strace');
+    requirePrograms(...HOST_PROGRAMS, 'tc', 'strace');
     return measureLinks(seconds * 1000, only);
   });
 
@@ -262,7 +272,7 @@ cleanUpOnExit();
 await program.parseAsync();
 
 function requirePrograms(...programs: string[]): void {
-  const missing = findMissingPrograms(programs);
+  const missing = programs.filter((name) => spawnSync(name, ['--version']).error !== undefined);
   if (missing.length > 0) program.error(`error: ${missing.join(', ')} not found: install them, or add them to PATH`);
 }
 

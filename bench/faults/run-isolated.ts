@@ -1,5 +1,5 @@
 /** Runs a benchmark's script in private namespaces, where it can start hosts (hosts.ts). */
-import { execFile, spawnSync } from 'node:child_process';
+import { execFile } from 'node:child_process';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -7,11 +7,8 @@ import { promisify } from 'node:util';
 import { inNamespaces } from '../../test/etcd/namespaces.ts';
 import { minimalEnvironment } from '../../test/harness/minimal-environment.ts';
 
-/** @param others the programs that the script needs besides those of the hosts */
-export function findMissingPrograms(others: readonly string[]): string[] {
-  const programs = ['etcd', 'ip', 'nsenter', 'unshare', ...others];
-  return programs.filter((program) => spawnSync(program, ['--version']).error !== undefined);
-}
+/** The programs that the hosts need. */
+export const HOST_PROGRAMS: readonly string[] = ['etcd', 'ip', 'nsenter', 'unshare'];
 
 /** Passes `run` and a temporary `directory` to the script as JSON, and returns its output. */
 export async function runIsolated(script: string, run: object): Promise<string> {
