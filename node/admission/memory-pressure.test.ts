@@ -5,10 +5,10 @@ import { type Shrink, watchMemoryPressure } from './memory-pressure.ts';
 
 function watch(trim: (clock: ManualClock) => void = () => {}, shrinks: Shrink[] = []) {
   const clock = new ManualClock();
-  const state = { limitMiB: 512, socketMiB: 0, liveMiB: 200, cacheMiB: 0, garbageMiB: 0 };
-  const seen = { reclaims: 0, isUnderPressure: false };
+  const state = { limitMiB: 512, socketMiB: 0, liveMiB: 200, cacheMiB: 0, garbageMiB: 0, freeMiB: 0 };
+  const seen = { collections: 0, isUnderPressure: false };
   const memory = {
-    residentBytes: () => (state.liveMiB + state.cacheMiB + state.garbageMiB) * 2 ** 20,
+    residentBytes: () => (state.liveMiB + state.cacheMiB + state.garbageMiB + state.freeMiB) * 2 ** 20,
     cacheBytes: () => state.cacheMiB * 2 ** 20,
     shrinkCache(how: Shrink) {
       const freedMiB = Math.min(state.cacheMiB, how === 'Step' ? 16 : Number.POSITIVE_INFINITY);
@@ -18,10 +18,14 @@ function watch(trim: (clock: ManualClock) => void = () => {}, shrinks: Shrink[] 
       shrinks.push(how);
       return true;
     },
-    trim: () => trim(clock),
-    reclaim() {
+    trim() {
+      state.freeMiB = 0;
+      trim(clock);
+    },
+    collect() {
+      state.freeMiB += state.garbageMiB;
       state.garbageMiB = 0;
-      seen.reclaims += 1;
+      seen.collections += 1;
       clock.sleepThrough(100);
     },
   };
@@ -30,7 +34,7 @@ function watch(trim: (clock: ManualClock) => void = () => {}, shrinks: Shrink[] 
   return (change: Partial<typeof state>, afterMs = 500) => {
     Object.assign(state, change);
     clock.advance(afterMs);
-    return [seen.reclaims, seen.isUnderPressure];
+    return [seen.collections, seen.isUnderPressure];
   };
 }
 
@@ -51,10 +55,29 @@ test('live memory near the limit is pressure, and only growth repeats the collec
 test('pressure shrinks the cache by one step per check, until there is space for garbage', () => {
   const shrinks: Shrink[] = [];
   const after = watch(undefined, shrinks);
-  assert.deepEqual(after({ cacheMiB: 220 }, 0), [1, true]);
+  assert.deepEqual(after({ cacheMiB: 220 }, 110), [1, true]);
   assert.deepEqual(shrinks, ['Step']);
   assert.deepEqual(after({}, 2000), [4, false]);
   assert.deepEqual(shrinks, ['Step', 'Step', 'Step']);
+});
+
+test('requests run between a collection and its trim, and only the trim decides on pressure', (t) => {
+  const trim = t.mock.fn();
+  const shrinks: Shrink[] = [];
+  const after = watch(trim, shrinks);
+  assert.deepEqual(after({ cacheMiB: 100, garbageMiB: 120 }, 0), [1, false]);
+  assert.equal(trim.mock.callCount(), 0);
+  assert.deepEqual(after({}), [1, false]);
+  assert.equal(trim.mock.callCount(), 1);
+  assert.deepEqual(shrinks, []);
+});
+
+test('garbage that requests leave between a collection and its trim does not drop the cache', () => {
+  const shrinks: Shrink[] = [];
+  const after = watch(undefined, shrinks);
+  after({ cacheMiB: 200, garbageMiB: 20 }, 0);
+  assert.deepEqual(after({ garbageMiB: 80 }), [2, false]);
+  assert.deepEqual(shrinks, []);
 });
 
 test('close to the limit, the cache is dropped and collected in one check', () => {

@@ -31,7 +31,9 @@ test('a member can force a garbage collection without --expose-gc, and loads nod
   const program = `
     const garbage = new WeakRef({});
     setImmediate(() => {
-      require('./node/startup/process-memory.ts').processMemory.reclaim();
+      const { processMemory } = require('./node/startup/process-memory.ts');
+      processMemory.collect();
+      processMemory.trim();
       process.stdout.write(typeof garbage.deref());
     });`;
   assert.equal(runQuietly(program), 'undefined');
