@@ -6,7 +6,7 @@ import { type Shrink, watchMemoryPressure } from './memory-pressure.ts';
 function watch(trim: (clock: ManualClock) => void = () => {}, shrinks: Shrink[] = []) {
   const clock = new ManualClock();
   const state = { limitMiB: 512, socketMiB: 0, liveMiB: 200, cacheMiB: 0, garbageMiB: 0, freeMiB: 0 };
-  const seen = { collections: 0, isUnderPressure: false };
+  const seen = { reclaims: 0, isUnderPressure: false };
   const memory = {
     residentBytes: () => (state.liveMiB + state.cacheMiB + state.garbageMiB + state.freeMiB) * 2 ** 20,
     cacheBytes: () => state.cacheMiB * 2 ** 20,
@@ -22,10 +22,9 @@ function watch(trim: (clock: ManualClock) => void = () => {}, shrinks: Shrink[] 
       state.freeMiB = 0;
       trim(clock);
     },
-    collect() {
-      state.freeMiB += state.garbageMiB;
+    reclaim() {
       state.garbageMiB = 0;
-      seen.collections += 1;
+      seen.reclaims += 1;
       clock.sleepThrough(100);
     },
   };
@@ -34,7 +33,7 @@ function watch(trim: (clock: ManualClock) => void = () => {}, shrinks: Shrink[] 
   return (change: Partial<typeof state>, afterMs = 500) => {
     Object.assign(state, change);
     clock.advance(afterMs);
-    return [seen.collections, seen.isUnderPressure];
+    return [seen.reclaims, seen.isUnderPressure];
   };
 }
 
@@ -42,6 +41,12 @@ test('garbage is reclaimed only near the limit, and does not count as pressure',
   const after = watch();
   assert.deepEqual(after({ garbageMiB: 200 }), [0, false]);
   assert.deepEqual(after({ garbageMiB: 220 }), [1, false]);
+});
+
+test('a trim that leaves space for garbage replaces the collection', () => {
+  const after = watch();
+  assert.deepEqual(after({ garbageMiB: 100, freeMiB: 120 }), [0, false]);
+  assert.deepEqual(after({ garbageMiB: 200, freeMiB: 20 }), [1, false]);
 });
 
 test('live memory near the limit is pressure, and only growth repeats the collection at once', () => {
@@ -55,29 +60,10 @@ test('live memory near the limit is pressure, and only growth repeats the collec
 test('pressure shrinks the cache by one step per check, until there is space for garbage', () => {
   const shrinks: Shrink[] = [];
   const after = watch(undefined, shrinks);
-  assert.deepEqual(after({ cacheMiB: 220 }, 110), [1, true]);
+  assert.deepEqual(after({ cacheMiB: 220 }, 0), [1, true]);
   assert.deepEqual(shrinks, ['Step']);
   assert.deepEqual(after({}, 2000), [4, false]);
   assert.deepEqual(shrinks, ['Step', 'Step', 'Step']);
-});
-
-test('requests run between a collection and its trim, and only the trim decides on pressure', (t) => {
-  const trim = t.mock.fn();
-  const shrinks: Shrink[] = [];
-  const after = watch(trim, shrinks);
-  assert.deepEqual(after({ cacheMiB: 100, garbageMiB: 120 }, 0), [1, false]);
-  assert.equal(trim.mock.callCount(), 0);
-  assert.deepEqual(after({}), [1, false]);
-  assert.equal(trim.mock.callCount(), 1);
-  assert.deepEqual(shrinks, []);
-});
-
-test('garbage that requests leave between a collection and its trim does not drop the cache', () => {
-  const shrinks: Shrink[] = [];
-  const after = watch(undefined, shrinks);
-  after({ cacheMiB: 200, garbageMiB: 20 }, 0);
-  assert.deepEqual(after({ garbageMiB: 80 }), [2, false]);
-  assert.deepEqual(shrinks, []);
 });
 
 test('close to the limit, the cache is dropped and collected in one check', () => {

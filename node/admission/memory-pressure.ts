@@ -2,9 +2,8 @@
  * Compares the process's resident memory with its limit. The budget counts only what clients hold. It sees neither the
  * garbage that they leave behind nor fragmentation, and V8 does not know the limit when it schedules collections.
  *
- * A collection and a trim each block the event loop, so requests run between them. If they do not end the pressure, the
- * range cache shrinks by a step, and the next check collects again. Close to the limit there is no time for requests or
- * steps, so the cache is dropped and collected at once.
+ * If neither a trim nor a collection ends the pressure, the range cache shrinks by a step, and the next check collects
+ * again. Close to the limit there is no time for steps, so the cache is dropped and collected at once.
  *
  * Far from the limit, free pages still return to the system regularly, and garbage is collected after the range cache
  * has shrunk by much. A quiet member would otherwise keep its peak.
@@ -18,10 +17,10 @@ export type ProcessMemory = {
   cacheBytes(): number;
   /** Evicts from the range cache at once. Returns false if it is already at its minimum. */
   shrinkCache(how: Shrink): boolean;
-  /** Collects garbage. Its pages stay resident until the next trim. */
-  collect(): void;
-  /** Returns free pages to the system. */
+  /** Returns free pages to the system. It blocks the event loop briefly. */
   trim(): void;
+  /** Collects garbage, and then trims. It blocks the event loop. */
+  reclaim(): void;
 };
 
 /** `socketBytes` count toward the limit, but are not resident. */
@@ -62,8 +61,6 @@ export function watchMemoryPressure(
   let highestCacheBytes = 0;
   let steadyDueMs = 0;
   let isShrinking = false;
-  /** The duration of a collection that the next check completes with a trim. */
-  let collectionMs: number | null = null;
   let trimDueMs = limitReadMs + TRIM_INTERVAL_MS;
   const check = (): void => {
     let bytes = memory.residentBytes();
@@ -77,25 +74,17 @@ export function watchMemoryPressure(
     const isUrgent = bytes > pressureBytes && bytes > lowestBytes + limit.bytes * GROWTH_SHARE;
     const minFreedBytes = Math.max(FREED_CACHE.minBytes, FREED_CACHE.share * highestCacheBytes);
     const isUseful = bytes > pressureBytes || highestCacheBytes - cacheBytes >= minFreedBytes;
-    if (collectionMs !== null || isUrgent || isShrinking || (isUseful && startMs > steadyDueMs)) {
-      if (bytes > bytesAt(DROP_SHARE)) memory.collect();
-      else if (collectionMs === null) {
-        memory.collect();
-        collectionMs = clock.nowMs() - startMs;
-        timer = clock.after(CHECK_INTERVAL_MS.min, check);
-        return;
-      }
-      memory.trim();
-      if (memory.residentBytes() > bytesAt(DROP_SHARE) && memory.shrinkCache('Drop')) {
-        memory.collect();
-        memory.trim();
-      }
+    if (isUrgent || isShrinking || (isUseful && startMs > steadyDueMs)) {
+      // With a large cache, a collection and a long trim together would block the event loop for too long.
+      const mayTrimSuffice = bytes > pressureBytes && !isShrinking;
+      if (mayTrimSuffice) memory.trim();
+      if (!mayTrimSuffice || memory.residentBytes() > bytesAt(RELIEF_SHARE)) memory.reclaim();
+      if (memory.residentBytes() > bytesAt(DROP_SHARE) && memory.shrinkCache('Drop')) memory.reclaim();
       bytes = memory.residentBytes();
       lowestBytes = bytes;
       highestCacheBytes = memory.cacheBytes();
       isShrinking = bytes > (isShrinking ? bytesAt(RELIEF_SHARE) : pressureBytes) && memory.shrinkCache('Step');
-      steadyDueMs = startMs + ((collectionMs ?? 0) + clock.nowMs() - startMs) / STEADY_TIME_SHARE;
-      collectionMs = null;
+      steadyDueMs = startMs + (clock.nowMs() - startMs) / STEADY_TIME_SHARE;
     } else if (startMs >= trimDueMs) {
       memory.trim();
       trimDueMs = startMs + Math.max(TRIM_INTERVAL_MS, (clock.nowMs() - startMs) / TRIM_TIME_SHARE);

@@ -8,13 +8,14 @@ let trim: (() => void) | null = null;
 
 export const processMemory: Omit<ProcessMemory, 'cacheBytes' | 'shrinkCache'> = {
   residentBytes: () => process.memoryUsage.rss(),
-  collect(): void {
-    collect ??= garbageCollector();
-    collect();
-  },
   trim(): void {
     trim ??= mallocTrim();
     trim();
+  },
+  reclaim(): void {
+    collect ??= garbageCollector();
+    collect();
+    processMemory.trim();
   },
 };
 

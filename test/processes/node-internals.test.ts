@@ -31,9 +31,7 @@ test('a member can force a garbage collection without --expose-gc, and loads nod
   const program = `
     const garbage = new WeakRef({});
     setImmediate(() => {
-      const { processMemory } = require('./node/startup/process-memory.ts');
-      processMemory.collect();
-      processMemory.trim();
+      require('./node/startup/process-memory.ts').processMemory.reclaim();
       process.stdout.write(typeof garbage.deref());
     });`;
   assert.equal(runQuietly(program), 'undefined');
