@@ -16,9 +16,6 @@ import { jsonChunks } from './paged-json.ts';
 import { receiveBody } from './receive-body.ts';
 import { awaitsContinue, DRAINABLE_BYTES } from './unread-body.ts';
 
-/** Up to this body size, joining headers and body into one string is cheaper than two writes. */
-const oneWriteBytes = 8 * 1024;
-
 /** A small request needs no second turn for its body. */
 const SMALL_BODY_BYTES = 8 << 10;
 
@@ -160,11 +157,11 @@ export class Exchange extends Call {
 }
 
 /**
- * Sends the body. Node sends the headers and a string body in one write, but needs two writes for a buffer. So a small
- * buffer is converted to a string in Latin-1, the cheapest encoding.
+ * Sends a small buffer as a string in Latin-1, the cheapest encoding. Node sends that in one write with the headers,
+ * and a response that waits then pins no leaf of the range cache.
  */
 function endWith(response: ServerResponse, body: string | Buffer, sizeBytes: number): void {
   if (typeof body === 'string') response.end(body, sizeBytes === body.length ? 'latin1' : 'utf8');
-  else if (sizeBytes <= oneWriteBytes) response.end(body.toString('latin1'), 'latin1');
+  else if (sizeBytes <= LARGE_RESPONSE_BYTES) response.end(body.toString('latin1'), 'latin1');
   else response.end(body);
 }

@@ -117,21 +117,30 @@ async function enqueue(
  * @returns a revision at which the entry was the head, or null if it has left the queue, as when its lease expires
  * @throws GrpcError, RequestError, also if the call is canceled
  */
-async function waitForHead(
+async function waitForHead(etcd: EtcdContext, entry: QueueEntry, call: Call): Promise<number | null> {
+  for (;;) {
+    const position = await readPosition(etcd, entry, call);
+    if (position === null) return null;
+    const { predecessor, revision } = position;
+    if (predecessor === null) return revision;
+    await etcd.lockCalls.whileWaiting(call, () => waitUntilAnyDeleted(etcd, [predecessor, entry.key], revision, call));
+  }
+}
+
+/** Returns null if the entry has left the queue. It copies the key, because a view would pin a leaf during the wait. */
+async function readPosition(
   etcd: EtcdContext,
   { prefix, key, revision }: QueueEntry,
   call: Call,
-): Promise<number | null> {
-  for (;;) {
-    const older = await oldestOrNewest(etcd, prefix, call, { descending: true, maxCreateRevision: revision - 1 });
-    const own = await etcd
-      .memberOf(call)
-      .perform('range', rangeOf({ key, rangeEnd: null }), { timeoutMs: call.timeoutMs, consistency: 'linearizable' });
-    if (own.items[0]?.createRevision !== revision) return null;
-    const next = older.items[0];
-    if (next === undefined) return own.revision;
-    await etcd.lockCalls.whileWaiting(call, () => waitUntilAnyDeleted(etcd, [next.key, key], older.revision, call));
-  }
+): Promise<{ readonly predecessor: Buffer | null; readonly revision: number } | null> {
+  const older = await oldestOrNewest(etcd, prefix, call, { descending: true, maxCreateRevision: revision - 1 });
+  const own = await etcd
+    .memberOf(call)
+    .perform('range', rangeOf({ key, rangeEnd: null }), { timeoutMs: call.timeoutMs, consistency: 'linearizable' });
+  if (own.items[0]?.createRevision !== revision) return null;
+  const [next] = older.items;
+  if (next === undefined) return { predecessor: null, revision: own.revision };
+  return { predecessor: Buffer.from(next.key), revision: older.revision };
 }
 
 async function ownLease(etcd: EtcdContext, call: Call): Promise<LeaseId> {

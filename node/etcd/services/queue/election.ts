@@ -103,34 +103,48 @@ function placeOf(leader: LeaderKey | null | undefined): Held {
   return { key: leader.key, revision, lease: leader.lease };
 }
 
+type OnLeader = (revision: number, leader: KeyValue) => Promise<void> | undefined;
+
 /** Streams the current leader and its proclamations, then each successor, until the client cancels. */
 async function observe(
   etcd: EtcdContext,
   prefix: Buffer,
   call: Call,
-  onLeader: (revision: number, leader: KeyValue) => Promise<void> | undefined,
+  onLeader: OnLeader,
 ): Promise<void> {
   const { signal } = call;
   const account = etcd.member.admission.watches.newAccount(call.request.client);
   while (!signal.aborted) {
-    const { items, revision } = await head(etcd, prefix, call);
-    const [leader] = items;
-    if (leader !== undefined) await onLeader(revision, leader);
+    const { key, revision, reported } = await reportLeader(etcd, prefix, call, onLeader);
+    await reported;
     const watch = await etcd.memberOf(call).perform('watch', {
       account,
-      ...(leader === undefined ? underPrefix(prefix) : { key: leader.key, rangeEnd: null }),
+      ...(key === null ? underPrefix(prefix) : { key, rangeEnd: null }),
       startRevision: revision + 1,
       returnPrevious: false,
     });
     const stop = (): void => watch.close();
     signal.addEventListener('abort', stop, { once: true });
     try {
-      if (!signal.aborted) await follow(watch, account, leader !== undefined, onLeader);
+      if (!signal.aborted) await follow(watch, account, key !== null, onLeader);
     } finally {
       signal.removeEventListener('abort', stop);
       watch.close();
     }
   }
+}
+
+/** Copies the leader's key, and leaves waiting to the caller, because a view would pin a leaf for as long. */
+async function reportLeader(
+  etcd: EtcdContext,
+  prefix: Buffer,
+  call: Call,
+  onLeader: OnLeader,
+): Promise<{ readonly key: Buffer | null; readonly revision: number; readonly reported?: ReturnType<OnLeader> }> {
+  const { items, revision } = await head(etcd, prefix, call);
+  const [leader] = items;
+  if (leader === undefined) return { key: null, revision };
+  return { key: Buffer.from(leader.key), revision, reported: onLeader(revision, leader) };
 }
 
 /**
@@ -141,7 +155,7 @@ function follow(
   watch: Watch,
   account: WatchAccount,
   hasLeader: boolean,
-  onLeader: (revision: number, leader: KeyValue) => Promise<void> | undefined,
+  onLeader: OnLeader,
 ): Promise<void> {
   return new Promise((resolve, reject) => {
     new DeliveryLoop(account, {
