@@ -106,12 +106,7 @@ function placeOf(leader: LeaderKey | null | undefined): Held {
 type OnLeader = (revision: number, leader: KeyValue) => Promise<void> | undefined;
 
 /** Streams the current leader and its proclamations, then each successor, until the client cancels. */
-async function observe(
-  etcd: EtcdContext,
-  prefix: Buffer,
-  call: Call,
-  onLeader: OnLeader,
-): Promise<void> {
+async function observe(etcd: EtcdContext, prefix: Buffer, call: Call, onLeader: OnLeader): Promise<void> {
   const { signal } = call;
   const account = etcd.member.admission.watches.newAccount(call.request.client);
   while (!signal.aborted) {
@@ -151,12 +146,7 @@ async function reportLeader(
  * Follows the current leader. Resolves when leadership may have changed: the leader left, or a candidate joined an
  * empty queue.
  */
-function follow(
-  watch: Watch,
-  account: WatchAccount,
-  hasLeader: boolean,
-  onLeader: OnLeader,
-): Promise<void> {
+function follow(watch: Watch, account: WatchAccount, hasLeader: boolean, onLeader: OnLeader): Promise<void> {
   return new Promise((resolve, reject) => {
     new DeliveryLoop(account, {
       send: async (_watching, batch) => {
