@@ -64,7 +64,7 @@ export const operation = {
   delete: (key: Bytes, options: { prev?: boolean; prefix?: boolean } = {}): ApiOperation => ({
     delete: { ...jsonField('key', key), ...options },
   }),
-  get: (key: Bytes, options: { prefix?: boolean; limit?: number } = {}): ApiOperation => ({
+  get: (key: Bytes, options: { prefix?: boolean; limit?: number; revision?: number } = {}): ApiOperation => ({
     get: { ...jsonField('key', key), ...options },
   }),
 } as const;

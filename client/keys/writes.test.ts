@@ -100,6 +100,14 @@ test('a transaction without writes has no idempotency key, and is retried like a
   assert.deepEqual(keysSent(), ['mine']);
 });
 
+test('a transaction repeats a read at the revision that its get names', async (t) => {
+  const { client } = await start(t);
+  const { revision } = await client.put(KEY, 'first');
+  await client.put(KEY, 'second');
+  const [result] = (await client.txn({ then: [operation.get(KEY, { revision })] })).results;
+  assert.equal(result?.kind === 'get' && result.get.items[0]?.value, 'first');
+});
+
 test('an update whose response was lost counts once', async (t) => {
   const { scenario, direct, link, client } = await start(t);
   link.intercept = losingFirstResponses();
