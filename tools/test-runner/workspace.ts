@@ -1,5 +1,6 @@
 /** Prepares the directories in which test files run: the checkout, or a copy that has only a group's inputs. */
-import { chmodSync, cpSync, mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync } from 'node:fs';
+import { spawn } from 'node:child_process';
+import { chmodSync, cpSync, mkdirSync, mkdtempSync, realpathSync, symlinkSync } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { listBundledFiles } from '../package/bundle.ts';
@@ -55,10 +56,11 @@ function usesBundle(file: TestFile): boolean {
   return file.suite !== 'core' && file.path.startsWith('test/');
 }
 
-/** The directory is removed when this process exits. */
+/** The directory is removed after this process exits. */
 function makeTemporaryDirectory(): string {
   const directory = realpathSync(mkdtempSync(path.join(os.tmpdir(), 'quorate-groups-')));
-  process.once('exit', () => rmSync(directory, { recursive: true, force: true }));
+  // Some disks need minutes to delete so many files.
+  process.once('exit', () => spawn('rm', ['-rf', directory], { detached: true, stdio: 'ignore' }).unref());
   // Some tests start programs as another user.
   chmodSync(directory, 0o755);
   return directory;
