@@ -1,6 +1,6 @@
 /**
  * Rejects writes that grow the store before a disk fills up. A failed log write terminates the process, so the leader
- * must act earlier, for its own disk and for every voter that reports low space.
+ * must act earlier, for its own disk and for every member that reports low space.
  */
 
 import type { Clock } from '../../../platform/runtime/clock.ts';
