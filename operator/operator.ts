@@ -106,6 +106,7 @@ export class Operator {
       clusters: caches.clusters,
       backups: caches.backups,
       deployments: caches.deployments,
+      statefulSets: caches.statefulSets,
       fetch,
     });
     this.#backupQueue = new WorkQueue({ worker: (key) => controller.reconcile(key), workers, clock, random });

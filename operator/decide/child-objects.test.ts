@@ -10,8 +10,9 @@ import type { KubeObject } from '../kube/types.ts';
 import { follower } from '../procedures/standby/objects/follower.ts';
 import { grafanaDashboardKind } from '../resources/grafana-dashboard.ts';
 import type { PodMonitor } from '../resources/pod-monitor.ts';
+import { podTemplate } from '../resources/pod-template.ts';
 import { anySpec, clusterOf, desired, nothingLive } from '../resources/testing/specs.ts';
-import type { ChildObject } from '../resources/types.ts';
+import type { ChildObject, LiveSet } from '../resources/types.ts';
 import { childObjects, prunedKinds } from './child-objects.ts';
 
 function named<T extends KubeObject>(children: readonly ChildObject[], kind: string, name: string): T | null {
@@ -151,6 +152,28 @@ test('log archiving starts after the first backup, and members retain more log f
   assert.equal(kept?.value, '107374182');
   assert.ok(!members.containers[0]!.args!.join().includes('log-archive'), 'members of older images start, too');
   assert.ok(!JSON.stringify(members).includes('claimName'), 'members never see where backups lie');
+});
+
+test('the archiver and the follower keep the proven image, but a restore pod gets the desired one', () => {
+  const destination = { volume: { claimName: 'backups' } };
+  const lastProved = { name: 'first', revision: 1, takenAt: '', proof: 'Compared' } as const;
+  const clusters = [
+    clusterOf({ backup: { destination, continuous: true } }, { backup: { lastProved } }),
+    clusterOf({ bootstrap: { follow: { endpoints: ['http://etcd:2379'] } } }, { hasFormed: true }),
+    clusterOf({ bootstrap: { restore: { archive: { destination } } } }),
+  ];
+  const imagesWith = (savedTemplate: LiveSet['savedTemplate']) => {
+    const Voters = { replicas: 3, start: 0, claimSize: '1Gi', claimOwnerUid: 'u', savedTemplate };
+    return clusters
+      .flatMap((one) =>
+        childObjects(one, { ...desired, image: 'new' }, { ...nothingLive, sets: { Voters, Readers: null } }),
+      )
+      .filter(({ kind }) => kind.kind === 'Deployment')
+      .map(({ object }) => (object as Deployment).spec!.template.spec!.containers[0]!.image);
+  };
+  const proven = podTemplate(clusterOf(), { ...desired, image: 'proven' }, 'Voters');
+  assert.deepEqual(imagesWith(proven), ['proven', 'proven', 'new']);
+  assert.deepEqual(imagesWith(undefined), ['new', 'new', 'new']);
 });
 
 test('StatefulSets are never pruned', () => {

@@ -21,6 +21,7 @@ import { networkPolicies } from '../resources/network-policies.ts';
 import { podDisruptionBudget } from '../resources/pod-disruption-budget.ts';
 import { podMonitor, podMonitorKind } from '../resources/pod-monitor.ts';
 import { prometheusRule, prometheusRuleKind } from '../resources/prometheus-rule.ts';
+import { provenImageOr } from '../resources/proven-template.ts';
 import { clientService, leaderEndpoints, leaderService, peerService, readService } from '../resources/services.ts';
 import { statefulSet } from '../resources/stateful-set.ts';
 import type { ChildObject, ResourceContext } from '../resources/types.ts';
@@ -39,9 +40,11 @@ export function childObjects(
   context: ResourceContext,
 ): readonly ChildObject[] {
   const budget = podDisruptionBudget(cluster, desired);
+  // Restored members start with the desired image, so the restore pod must show that this image can read the backup.
   const restoring = desired.checksBackups ? null : restorer(cluster, desired);
-  const archiving = logArchiver(cluster, desired);
-  const following = follower(cluster, desired);
+  const image = provenImageOr(desired.image, context.sets.Voters?.savedTemplate);
+  const archiving = logArchiver(cluster, { image });
+  const following = follower(cluster, { image });
   const hasReaders = cluster.spec.readReplicas > 0 || desired.setReplicas.Readers > 0 || context.sets.Readers !== null;
   const children: readonly ChildObject[] = [
     ...services(cluster, desired).map((object) => ({ kind: serviceKind, object })),

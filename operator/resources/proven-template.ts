@@ -54,6 +54,16 @@ export function lendTemplates(cluster: RaftCluster, voters: LiveSet | null): rea
     }));
 }
 
+/**
+ * The image of the pods that work beside serving members: backups, the log archiver and the follower. An image that
+ * fails its trials would otherwise stop them. No template stays saved once its image lacks the data format.
+ *
+ * @param saved the proven template of the voters' StatefulSet
+ */
+export function provenImageOr(desiredImage: string, saved: PodTemplate | undefined): string {
+  return findMember(saved)?.image ?? desiredImage;
+}
+
 /** The parts that `templateHash` omits follow the spec in every template. Restart requests stay with their authors. */
 function withUnhashedParts({ spec }: RaftCluster, proven: PodTemplate, current: PodTemplate): PodTemplate {
   const { args: currentArgs = [], env: currentEnv = [] } = findMember(current)!;

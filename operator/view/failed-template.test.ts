@@ -112,8 +112,12 @@ test('a failure names the most specific known cause', () => {
         { instance: { report: { kind: 'Unreachable', error: 'reset' } } },
       ],
       'an old image': [
-        'NewerFormat: the image of db-2 is too old for its data',
-        { report: { state: 'Parked', reason: 'NewerFormat' } },
+        'NewerFormat: the image of db-2 supports data formats up to 8, but the data has format 9',
+        { report: { state: 'Parked', reason: 'NewerFormat', format: 8 }, leader: { cluster_format: 9 } },
+      ],
+      'an old image, and an unknown format': [
+        'NewerFormat: the image of db-2 supports data formats up to 8, but the data has a newer one',
+        { report: { state: 'Parked', reason: 'NewerFormat', format: 8 } },
       ],
       parked: ['Damaged: db-2 is parked as Damaged', { report: { state: 'Parked', reason: 'Damaged' } }],
       'no leader': [
@@ -128,7 +132,7 @@ test('a failure names the most specific known cause', () => {
 test('the advice promises a retry only if the operator will make one', () => {
   const advice = 'the pod template has failed (no image): revert or fix the spec, or';
   assertCases(
-    (view) => failedTemplateAdvice(view, { message: 'no image' }),
+    (view) => failedTemplateAdvice(view, { reason: 'ErrImagePull', message: 'no image' }),
     { rollout: {} },
     {
       'three voters': [`${advice} wait for the retry at ${timeAgo(-60)}`, backoff],
@@ -137,4 +141,12 @@ test('the advice promises a retry only if the operator will make one', () => {
       'invalid settings': ['the new pod template is invalid (unknown setting): revert or fix the spec', invalid],
     },
   );
+});
+
+test('the advice for an image that cannot read the data names spec.image, and no retry', () => {
+  const advice = 'the pod template has failed (too old): revert spec.image, or set it to a newer image';
+  assertCases((view) => failedTemplateAdvice(view, { reason: 'NewerFormat', message: 'too old' }), backoff, {
+    'three voters': [advice],
+    'two voters': [advice, withVoters(0, 2)],
+  });
 });

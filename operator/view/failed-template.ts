@@ -12,6 +12,7 @@ import { readRollout } from './rollout-state.ts';
 import { diagnoseStart, isOverdue } from './start-delay.ts';
 import { templateFailureReason } from './status-reasons.ts';
 import { readTestResult } from './template-test-result.ts';
+import { dataFormatOf } from './upgrade-path.ts';
 
 type FailedTemplate = NonNullable<RaftClusterStatus['failedTemplate']>;
 
@@ -65,15 +66,22 @@ export function describeFailure(view: ClusterView, instance: Instance): FailedTe
   };
 }
 
-export function failedTemplateAdvice(view: ClusterView, { message }: Pick<FailedTemplate, 'message'>): string {
+/** Whether the image cannot read the data. A cluster never returns to an older format, so no retry can pass. */
+export function lacksDataFormat(failure: Pick<FailedTemplate, 'reason'> | undefined): boolean {
+  return failure?.reason === 'NewerFormat';
+}
+
+export function failedTemplateAdvice(view: ClusterView, failure: Pick<FailedTemplate, 'reason' | 'message'>): string {
   const state = readRollout(view);
   if (state.kind === 'Invalid') return invalidSettingsAdvice(state.error);
+  const subject = `the pod template has failed (${failure.message})`;
+  if (lacksDataFormat(failure)) return `${subject}: revert spec.image, or set it to a newer image`;
   const { backoff } = state.history;
   const retry =
     backoff !== null && toleratesRestart(view)
       ? `wait for the retry at ${isoTime(backoff.nextTrialAtMs)}`
       : 'change spec.restartedAt to try it again';
-  return `the pod template has failed (${message}): revert or fix the spec, or ${retry}`;
+  return `${subject}: revert or fix the spec, or ${retry}`;
 }
 
 function failsToStart(view: ClusterView, instance: Instance): boolean {
@@ -87,7 +95,14 @@ function explainFailure(view: ClusterView, instance: Instance): string {
   if (awaitsScheduler(instance)) return `no scheduler handles pod ${name}; check spec.scheduling.schedulerName`;
   if (status === null || pod?.containerProblem !== undefined)
     return whyUnresponsive({ ...instance, error: hasCertificateError(instance) ? instance.error : null });
-  if (diagnose(view, instance).cause === 'ImageTooOld') return `the image of ${name} is too old for its data`;
+  if (diagnose(view, instance).cause === 'ImageTooOld') return explainOldImage(view, name, status.format);
   if (status.state === 'Parked') return `${name} is parked as ${status.reason}`;
   return (status.leader ?? 0) === 0 ? isolationAdvice(instance) : `${name} does not become ready`;
+}
+
+function explainOldImage(view: ClusterView, name: string, supported: number): string {
+  const format = dataFormatOf(view) ?? 0;
+  // A parked member does not report the cluster's format, and the status may have lost it.
+  const needed = format > supported ? `format ${format}` : 'a newer one';
+  return `the image of ${name} supports data formats up to ${supported}, but the data has ${needed}`;
 }

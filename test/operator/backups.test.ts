@@ -6,8 +6,9 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { annotations, memberContainer } from '../../operator/api/names.ts';
 import { BackupController } from '../../operator/backups/controller/backup-controller.ts';
-import { deploymentKind, type Job, jobKind, podKind } from '../../operator/kube/kinds.ts';
+import { deploymentKind, type Job, jobKind, podKind, statefulSetKind } from '../../operator/kube/kinds.ts';
 import { raftClusterKind } from '../../operator/observe/cluster-kind.ts';
 import { type RaftBackupObject, raftBackupKind } from '../../operator/observe/jobs/backup-runs.ts';
 import { createOperatorMetrics } from '../../operator/telemetry/metrics.ts';
@@ -80,13 +81,15 @@ class World {
     const clusters = new StaleCache(raftClusterKind, this.store, null);
     const runs = new StaleCache(raftBackupKind, this.store, null);
     const jobs = new StaleCache(jobKind, this.store, null);
-    this.#caches = [clusters, runs, jobs] as unknown as readonly StaleCache<never>[];
+    const statefulSets = new StaleCache(statefulSetKind, this.store, null);
+    this.#caches = [clusters, runs, jobs, statefulSets] as unknown as readonly StaleCache<never>[];
     this.#controller = new BackupController({
       operatorName: 'quorate-system/quorate-operator',
       api: auditWrites(api, this.#unsafeWrites),
       clusters,
       backups: { runs, jobs },
       deployments: new StaleCache(deploymentKind, this.store, null),
+      statefulSets,
       leadership: this.leadership,
       clock: {
         nowMs: () => this.nowMs,
@@ -288,6 +291,23 @@ test("a backup does not run for another cluster, and its Job belongs to it and u
       metadata: { ownerReferences: [{ kind, uid: world.backups()[1]?.metadata?.uid, controller: true }] },
       spec: { template: { spec: { containers: [{ image: 'quorate:1' }] } } },
     },
+  ]);
+});
+
+test('a backup keeps the proven image until the members have proven the new one', async () => {
+  const world = new World();
+  const template = { spec: { containers: [{ name: memberContainer, image: 'quorate:proven' }] } };
+  const saved = { [annotations.provenTemplate]: JSON.stringify({ hash: 'before', format: 9, template }) };
+  const { apiVersion, kind } = statefulSetKind;
+  world.store.create({
+    apiVersion,
+    kind,
+    metadata: { namespace: NAMESPACE, name: NAME, annotations: saved },
+    spec: {},
+  });
+  await world.settle();
+  assert.partialDeepStrictEqual(world.store.list('Job'), [
+    { spec: { template: { spec: { containers: [{ image: 'quorate:proven' }] } } } },
   ]);
 });
 

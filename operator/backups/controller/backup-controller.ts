@@ -11,13 +11,14 @@ import { isRefusal } from '../../actions/refusal.ts';
 import { writeStatus } from '../../actions/write-status.ts';
 import { BACKUP_KIND_MISSING } from '../../api/backup.ts';
 import { encodeBackupResult } from '../../api/backup-result.ts';
-import { annotations, labels } from '../../api/names.ts';
+import { annotations, labels, setName } from '../../api/names.ts';
+import { readSavedTemplate } from '../../api/saved-template.ts';
 import { sentence } from '../../api/sentence.ts';
 import { stableMessage } from '../../api/stable-message.ts';
 import type { BackupStatus, RaftCluster, RaftClusterStatus } from '../../api/types.ts';
 import type { BackupCaches } from '../../cache/caches.ts';
 import { isKubeError, isStaleView } from '../../kube/errors.ts';
-import { type Deployment, jobKind, type Pod, podKind } from '../../kube/kinds.ts';
+import { type Deployment, jobKind, type Pod, podKind, type StatefulSet } from '../../kube/kinds.ts';
 import type { Cache, EventRecorder, KubeApi, Leadership, ObjectName } from '../../kube/types.ts';
 import type { Work } from '../../kube/work-queue.ts';
 import {
@@ -34,6 +35,7 @@ import type { ActionEvent } from '../../plan/actions.ts';
 import { BlockedWork } from '../../reconcile/blocked-work.ts';
 import { backupJob, raftBackup } from '../../resources/backup-job.ts';
 import { childMeta } from '../../resources/child-meta.ts';
+import { provenImageOr } from '../../resources/proven-template.ts';
 import type { Log } from '../../telemetry/logging.ts';
 import type { OperatorMetrics } from '../../telemetry/metrics.ts';
 import { timelineEvent, withArchive } from '../archive-summary.ts';
@@ -49,6 +51,7 @@ export type BackupControllerParts = {
   /** Null if the CRD is not installed or the operator lacks permission for it. */
   readonly backups: BackupCaches | null;
   readonly deployments: Cache<Deployment>;
+  readonly statefulSets: Cache<StatefulSet>;
   readonly leadership: Leadership;
   readonly clock: Clock;
   readonly log: Log;
@@ -220,7 +223,7 @@ export class BackupController {
     cluster: RaftCluster,
     deadline: LeaseDeadline,
   ): Promise<void> {
-    const { api, image } = this.#parts;
+    const { api, statefulSets, image } = this.#parts;
     const { name, uid, resourceVersion } = run;
     const { namespace } = cluster.metadata;
     if (!run.isOwned || run.stamp === null) {
@@ -229,7 +232,9 @@ export class BackupController {
       const version = { uid, resourceVersion, ...deadline.options };
       await api.patch(raftBackupKind, { namespace, name }, { metadata }, version);
     }
-    const ownImage = cluster.status.image ?? cluster.spec.image ?? image;
+    const voters = statefulSets.get(namespace, setName(cluster.metadata.name, 'Voters'));
+    const saved = readSavedTemplate(voters?.metadata.annotations)?.template;
+    const ownImage = provenImageOr(cluster.status.image ?? cluster.spec.image ?? image, saved);
     await this.#accounts.sync(cluster, deadline);
     try {
       await createJob(backupJob(cluster, cluster.spec.backup!, ownImage, { name, uid }, known), api, deadline);

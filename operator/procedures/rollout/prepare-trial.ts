@@ -2,6 +2,7 @@
 
 import type { ClusterView, Instance } from '../../view/cluster-view.ts';
 import { toleratesRestart } from '../../view/connectivity.ts';
+import { lacksDataFormat } from '../../view/failed-template.ts';
 import type { BetweenAttempts, History } from '../../view/rollout-state.ts';
 import { readTestResult } from '../../view/template-test-result.ts';
 import { externalBlocker, note, type Outcome, SOON_MS } from '../rule.ts';
@@ -10,8 +11,9 @@ import { startTest, startTrial } from './transitions.ts';
 /** How long the test may take in each of these states before the rollout continues without it. */
 const skipTestAfterMs = { NoCapacity: 30_000, NoPod: 120_000, StandInRunning: 120_000 } as const;
 
-/** With one or two voters, every trial is an outage, so only an edit leads to another. */
+/** Only an edit leads to another trial if none can pass, or if each is an outage, as with one or two voters. */
 export function isRetryDue(view: ClusterView, { backoff }: History): boolean {
+  if (lacksDataFormat(view.status.failedTemplate)) return false;
   return toleratesRestart(view) && view.nowMs >= (backoff?.nextTrialAtMs ?? 0);
 }
 

@@ -11,6 +11,7 @@ import { archiveFailed, backupsExist } from '../../procedures/restore/status.ts'
 import { membersUpToDate, versionReasons } from '../../procedures/rollout/status.ts';
 import { lastCopy, storageReady } from '../../procedures/volumes/status.ts';
 import { toleratesRestart } from '../../view/connectivity.ts';
+import { lacksDataFormat } from '../../view/failed-template.ts';
 import { PERSISTENT_FAILURES } from '../../view/rollout-state.ts';
 import { quorumLost } from './degraded.ts';
 import { progressing } from './progressing.ts';
@@ -32,8 +33,8 @@ export const stalled: Finder = (facts) => {
   return cause ?? lastCopy(facts) ?? deletionHeldBack(facts) ?? no('NotStalled', 'No manual intervention is needed.');
 };
 
-function mayPassOnRetry({ view, rollout }: Facts): boolean {
-  if (rollout.kind === 'Idle' || rollout.kind === 'Invalid') return false;
+function mayPassOnRetry({ view, rollout, failedTemplate }: Facts): boolean {
+  if (rollout.kind === 'Idle' || rollout.kind === 'Invalid' || lacksDataFormat(failedTemplate)) return false;
   const { testingSinceMs, failures } = rollout.history;
   return testingSinceMs !== null || (toleratesRestart(view) && failures < PERSISTENT_FAILURES);
 }
