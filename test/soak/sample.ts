@@ -7,24 +7,16 @@ import type { Sample } from './growth.ts';
 import { COLLECT_SIGNAL } from './members.ts';
 import { Session } from './session.ts';
 
+/** The cheapest counts, because a collection, a compilation or a cache fill can multiply the cost of one. */
+const BURSTS = 5;
 const CLIENTS = 20;
 const ROUNDS = 10;
 
 export async function takeSample({ url, process, directory }: Member, token: string): Promise<Sample> {
   const pid = process.pid!;
   using session = await Session.open(url, token, 60_000);
-  let requests = 0;
-  const runClient = async (index: number): Promise<void> => {
-    const key = Buffer.from(keyOf(SCRATCH_PREFIX, index));
-    const calls = Object.entries({ Put: { key }, Range: prefixRange(SCRATCH_PREFIX), DeleteRange: { key } });
-    for (let round = 0; round < ROUNDS; round++) {
-      for (const [method, request] of calls) await session.call(`KV/${method}`, request);
-      requests += calls.length;
-    }
-  };
-  const startSeconds = mainThreadSeconds(pid);
-  await Promise.all(Array.from({ length: CLIENTS }, (_, index) => runClient(index)));
-  const cpuSeconds = mainThreadSeconds(pid) - startSeconds;
+  const costs: number[] = [];
+  while (costs.length < BURSTS) costs.push(await measureBurst(session, pid));
 
   process.kill(COLLECT_SIGNAL);
   // The member handles the signal during this round trip.
@@ -36,8 +28,24 @@ export async function takeSample({ url, process, directory }: Member, token: str
     openFiles: readdirSync(`/proc/${pid}/fd`).length,
     dataFiles: readdirSync(directory, { recursive: true }).length,
     watches: gauge(metrics, 'quorate_watchers'),
-    cpuMicrosecondsPerRequest: Math.round((cpuSeconds * 1e6) / requests),
+    cpuMicrosecondsPerRequest: Math.round(Math.min(...costs)),
   };
+}
+
+/** Returns the CPU time per request, in microseconds. */
+async function measureBurst(session: Session, pid: number): Promise<number> {
+  let requests = 0;
+  const runClient = async (index: number): Promise<void> => {
+    const key = Buffer.from(keyOf(SCRATCH_PREFIX, index));
+    const calls = Object.entries({ Put: { key }, Range: prefixRange(SCRATCH_PREFIX), DeleteRange: { key } });
+    for (let round = 0; round < ROUNDS; round++) {
+      for (const [method, request] of calls) await session.call(`KV/${method}`, request);
+      requests += calls.length;
+    }
+  };
+  const startSeconds = mainThreadSeconds(pid);
+  await Promise.all(Array.from({ length: CLIENTS }, (_, index) => runClient(index)));
+  return ((mainThreadSeconds(pid) - startSeconds) * 1e6) / requests;
 }
 
 /** The other threads are left out, because RocksDB may still be compacting an earlier episode's writes. */

@@ -148,12 +148,14 @@ class Soak {
   }
 
   async #takeSamples(root: Session): Promise<void> {
-    const { members, tokens } = this.#setup;
+    const { members, tokens, report } = this.#setup;
     await this.#untilServing();
     await compact(root, this.#checked.watchedRevision);
     for (const member of members.all) {
       const name = `${member.name} (process ${member.process.pid})`;
-      this.#samples.set(name, [...(this.#samples.get(name) ?? []), await takeSample(member, tokens.root)]);
+      const sample = await takeSample(member, tokens.root);
+      report.progress(`${name}: ${JSON.stringify(sample)}`);
+      this.#samples.set(name, [...(this.#samples.get(name) ?? []), sample]);
     }
   }
 
@@ -161,7 +163,7 @@ class Soak {
     const { report } = this.#setup;
     for (const [name, samples] of this.#samples) {
       const verdict = samples.length < MIN_SAMPLES ? ', too few to check for growth' : '';
-      report.progress(`${name}: ${samples.length} samples${verdict}; last: ${JSON.stringify(samples.at(-1))}`);
+      report.progress(`${name}: ${samples.length} samples${verdict}`);
       const details = growingResources(samples).map(
         (resource) => `${resource}: ${samples.map((sample) => sample[resource]).join(' ')}`,
       );
