@@ -1,20 +1,26 @@
 // @test {"needs": ["kubernetes", "kubectl", "helm", "image-builder", "image-loader", "git-history"], "runsAlone": true, "releaseOnly": true}
 
-/** Upgrades the operator from the last release, changes the spec, and rolls back under writes. */
+/** Upgrades the operator from a release, and rolls back under writes. */
 import assert from 'node:assert/strict';
 import path from 'node:path';
-import { test } from 'node:test';
-import { lastRelease } from '../../tools/release/releases.ts';
+import { type TestContext, test } from 'node:test';
+import { INCREMENT_FORMAT } from '../../node/formats/data-formats.ts';
+import { lastRelease, type Release, releases } from '../../tools/release/releases.ts';
 import { releasedTree } from '../upgrade/released-tree.ts';
-import { eventually } from './kubectl.ts';
+import { eventually, type KubeJson } from './kubectl.ts';
 import { helm, installOperator, operatorRelease } from './operator.ts';
 import {
   changeSpec,
+  claimUids,
+  conditionOf,
   createCluster,
+  isConditionTrue,
   isSettled,
   podsOf,
   type RaftClusterUnderTest,
+  runInMember,
   startTraffic,
+  untilCluster,
   useNamespace,
 } from './raft-cluster.ts';
 import { releasedImage } from './released-image.ts';
@@ -23,9 +29,7 @@ test('an upgrade and helm rollback lose no write, and restart no cluster that pi
   const cluster = await useNamespace(t);
   const pinned = { ...cluster, name: 'pinned' };
   const { image, context } = cluster.environment;
-  const released = await releasedImage(lastRelease);
-  t.after(() => installOperator(context, image));
-  await installOperator(context, released, [], path.join(await releasedTree(lastRelease), 'charts/quorate'));
+  const released = await installRelease(t, cluster, lastRelease);
   await Promise.all([
     createCluster(cluster, { updateStrategy: { minReadySeconds: 1 } }),
     createCluster(pinned, { replicas: 1, image: released }),
@@ -47,6 +51,51 @@ test('an upgrade and helm rollback lose no write, and restart no cluster that pi
   await isSettled(pinned);
   assert.deepEqual(await readPodUids(pinned), pinnedPods);
 });
+
+test('after an increment, an older spec.image and helm rollback are both refused, and no write is lost', async (t) => {
+  const cluster = await useNamespace(t);
+  const { image, context } = cluster.environment;
+  const release = releases.findLast(({ newestFormat }) => newestFormat < INCREMENT_FORMAT)!;
+  const released = await installRelease(t, cluster, release);
+  await createCluster(cluster, { updateStrategy: { minReadySeconds: 1 } });
+  const claims = await claimUids(cluster);
+  const traffic = await startTraffic(cluster);
+  await installOperator(context, image);
+  await untilRunning(cluster, image);
+  assert.equal(await increment(cluster, 'db-0'), 1);
+
+  await changeSpec(cluster, { image: released });
+  const isStalled = (object: KubeJson): boolean => isConditionTrue(object, 'Stalled');
+  const stalled = await untilCluster(cluster, 'the rollback to stop', isStalled, 300_000);
+  assert.match(stalled.status.failedTemplate.message, /supports data formats up to 8, but the data has format 9/);
+  await changeSpec(cluster, { image: null });
+  await untilRunning(cluster, image);
+  const pods = await readPodUids(cluster);
+
+  await helm(context, ['rollback', operatorRelease, '--wait', '--timeout=120s']);
+  await untilCluster(cluster, 'the older operator to keep the image', (object) =>
+    /does not support their data format/.test(conditionOf(object, 'MembersUpToDate')?.message ?? ''),
+  );
+  await traffic.verify();
+  assert.deepEqual(await readPodUids(cluster), pods);
+  assert.deepEqual(await claimUids(cluster), claims);
+  for (const ordinal of [0, 1, 2]) assert.equal(await increment(cluster, `db-${ordinal}`), ordinal + 2);
+});
+
+/** Replaces the operator until the test ends. @returns the release's image */
+async function installRelease(t: TestContext, cluster: RaftClusterUnderTest, release: Release): Promise<string> {
+  const { image, context } = cluster.environment;
+  const released = await releasedImage(release);
+  t.after(() => installOperator(context, image));
+  await installOperator(context, released, [], path.join(await releasedTree(release), 'charts/quorate'));
+  return released;
+}
+
+async function increment(cluster: RaftClusterUnderTest, pod: string): Promise<number> {
+  const program = `fetch('http://127.0.0.1:2379/v1/increment', { method: 'POST', body: '{"key":"visits"}' })
+    .then((response) => response.text()).then(console.log)`;
+  return Number(JSON.parse(await runInMember(cluster, pod, program)).value);
+}
 
 /** The manual's steps to change `storage.claimLabels`. */
 async function setClaimLabel(cluster: RaftClusterUnderTest, billing: string | undefined): Promise<void> {

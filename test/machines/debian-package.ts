@@ -6,6 +6,7 @@ import path from 'node:path';
 import { promisify } from 'node:util';
 import { VERSION } from '../../platform/process/version.ts';
 import { hostPlatform } from '../../tools/image/platforms.ts';
+import type { Release } from '../../tools/release/releases.ts';
 import { root } from '../docs/console-lines.ts';
 import type { Placeholders } from './manual.ts';
 
@@ -21,9 +22,22 @@ const ARCH = hostPlatform().debian;
 /** The test runner's directory lasts for one run, so its files share one build. */
 const directory = process.env['TEST_BUNDLE_DIRECTORY'] ?? createProcessDirectory();
 
+const BUILD = `"$NODE" tools/deb/main.ts --arch ${ARCH} --compression none --out "$WORK"`;
+
 /** The package of the working tree. */
 export function currentPackage(): Promise<DebianPackage> {
-  return buildOnce(version, `"$NODE" tools/deb/main.ts --arch ${ARCH} --compression none --out "$WORK"`);
+  return buildOnce(version, BUILD);
+}
+
+/** The package of a release, built by that release's own tools. */
+export function releasedPackage(release: Release): Promise<DebianPackage> {
+  return buildOnce(
+    release.version,
+    `git clone --quiet --shared --no-checkout . "$WORK/tree"; cd "$WORK/tree"
+    git checkout --quiet ${release.commit}
+    npm ci
+    ${BUILD}`,
+  );
 }
 
 /** The same code as a later release, with that version in the package's metadata and in the program. */
