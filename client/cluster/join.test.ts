@@ -29,35 +29,37 @@ function clusterOf(...members: ApiMember[]): ApiCluster {
 }
 
 const joined: ApiStatus = { ...newMember, state: 'Member', cluster_id: 'aaaaaaaaaaaaaaaa' };
+const asked = { commit: 9, cluster_format: 1 };
+const farAhead = { ...asked, commit: 90_000 };
 
 test('an empty member is added, sent its join record, caught up and promoted, in that order', () => {
-  assert.deepEqual(nextJoinStep(newMember, clusterOf(member(1)), 9, {}), { kind: 'Add' });
+  assert.deepEqual(nextJoinStep(newMember, clusterOf(member(1)), asked, {}), { kind: 'Add' });
   const cluster = clusterOf(member(1), member(3, 'Learner', 'new'));
-  assert.deepEqual(nextJoinStep(newMember, cluster, 9, {}), { kind: 'Tell', id: 3 });
-  assert.deepEqual(nextJoinStep({ ...joined, state: 'Joining' }, cluster, 9, {}), { kind: 'CatchUp', id: 3 });
-  assert.deepEqual(nextJoinStep({ ...joined, applied: 10 }, cluster, 90_000, {}), { kind: 'CatchUp', id: 3 });
-  assert.deepEqual(nextJoinStep({ ...joined, applied: 89_990 }, cluster, 90_000, {}), { kind: 'Promote', id: 3 });
-  assert.deepEqual(nextJoinStep({ ...joined, applied: 89_990 }, cluster, 90_000, { asLearner: true }), {
+  assert.deepEqual(nextJoinStep(newMember, cluster, asked, {}), { kind: 'Tell', id: 3 });
+  assert.deepEqual(nextJoinStep({ ...joined, state: 'Joining' }, cluster, asked, {}), { kind: 'CatchUp', id: 3 });
+  assert.deepEqual(nextJoinStep({ ...joined, applied: 10 }, cluster, farAhead, {}), { kind: 'CatchUp', id: 3 });
+  assert.deepEqual(nextJoinStep({ ...joined, applied: 89_990 }, cluster, farAhead, {}), { kind: 'Promote', id: 3 });
+  assert.deepEqual(nextJoinStep({ ...joined, applied: 89_990 }, cluster, farAhead, { asLearner: true }), {
     kind: 'Joined',
     id: 3,
   });
   const promoted = clusterOf(member(1), member(3, 'Voter', 'new'));
-  assert.deepEqual(nextJoinStep({ ...joined, applied: 9 }, promoted, 9, {}), { kind: 'Joined', id: 3 });
+  assert.deepEqual(nextJoinStep({ ...joined, applied: 9 }, promoted, asked, {}), { kind: 'Joined', id: 3 });
 });
 
 test('a joining member claims an entry that was added by address only', () => {
   const place = { ...member(3, 'Learner', ''), name: '' };
-  assert.deepEqual(nextJoinStep(newMember, clusterOf(member(1), place), 9, {}), { kind: 'Add' });
+  assert.deepEqual(nextJoinStep(newMember, clusterOf(member(1), place), asked, {}), { kind: 'Add' });
 });
 
 test('a name or address held by another data directory is rejected unless replace is set', () => {
-  const byName = nextJoinStep(newMember, clusterOf(member(1), member(3)), 9, {});
+  const byName = nextJoinStep(newMember, clusterOf(member(1), member(3)), asked, {});
   assert.ok(byName.kind === 'Refuse');
   assert.match(byName.message, /name 'm3' is in use by member 3.*remove member 3 first, or use --replace 3/);
-  const byAddress = nextJoinStep({ ...newMember, name: 'x' }, clusterOf(member(1), member(3)), 9, { replace: 1 });
+  const byAddress = nextJoinStep({ ...newMember, name: 'x' }, clusterOf(member(1), member(3)), asked, { replace: 1 });
   assert.ok(byAddress.kind === 'Refuse');
   assert.match(byAddress.message, /address m3:2380 is in use by member 3/);
-  assert.deepEqual(nextJoinStep(newMember, clusterOf(member(1), member(3)), 9, { replace: 3 }), {
+  assert.deepEqual(nextJoinStep(newMember, clusterOf(member(1), member(3)), asked, { replace: 3 }), {
     kind: 'Remove',
     id: 3,
   });
@@ -65,7 +67,7 @@ test('a name or address held by another data directory is rejected unless replac
 
 test('replace removes a member with another name and address only if it is lost', () => {
   const decide = (...others: ApiMember[]) =>
-    nextJoinStep(newMember, clusterOf(member(1), ...others), 9, { replace: 2 });
+    nextJoinStep(newMember, clusterOf(member(1), ...others), asked, { replace: 2 });
   assert.deepEqual(decide(member(2)), { kind: 'RemoveIfLost', member: member(2) });
   assert.deepEqual(decide(member(2), member(3, 'Learner', '')), { kind: 'RemoveIfLost', member: member(2) });
   assert.deepEqual(decide(), { kind: 'Add' });
@@ -77,9 +79,17 @@ test('members of other clusters, removed members and damaged members cannot join
     [joined, /was removed from cluster a+/],
     [{ ...newMember, reason: 'Damaged', message: 'look' }, /parked \(Damaged\): look/],
   ] as [ApiStatus, RegExp][]) {
-    const step = nextJoinStep(status, clusterOf(member(1)), 9, {});
+    const step = nextJoinStep(status, clusterOf(member(1)), asked, {});
     assert.ok(step.kind === 'Refuse');
     assert.match(step.message, message);
+  }
+});
+
+test("a member that lacks the cluster's data format is refused before any member is added or removed", () => {
+  for (const cluster of [clusterOf(member(1)), clusterOf(member(1), member(3))]) {
+    const step = nextJoinStep(newMember, cluster, { ...asked, cluster_format: 2 }, { replace: 3 });
+    assert.ok(step.kind === 'Refuse');
+    assert.match(step.message, /'m3' runs version 1.0.0, which lacks the cluster's data format 2: upgrade it/);
   }
 });
 

@@ -79,7 +79,7 @@ export async function joinCluster(cluster: Client, newMember: Client, options: J
   for (let isFirst = true; ; isFirst = false) {
     const { status, membership, asked } = await waitForView(cluster, newMember, options);
     const commit = asked.commit ?? 0;
-    const step = nextJoinStep(status, membership, commit, options);
+    const step = nextJoinStep(status, membership, asked, options);
     if (isFirst && step.kind === 'Add' && replace !== undefined && !membership.members.some(({ id }) => id === replace))
       options.onWarning?.(
         `member ${replace} does not exist, so none is replaced; check quorate member list for a lost member`,
@@ -173,10 +173,10 @@ async function observe(
 export function nextJoinStep(
   newMember: ApiStatus,
   cluster: ApiCluster,
-  commit: number,
+  { commit = 0, cluster_format = 0 }: Pick<ApiStatus, 'commit' | 'cluster_format'>,
   options: Pick<JoinOptions, 'replace' | 'asLearner'>,
 ): JoinStep {
-  const { name, peer_address, incarnation, cluster_id, state, reason } = newMember;
+  const { name, peer_address, incarnation, cluster_id, state, reason, version, format } = newMember;
   if (cluster_id !== undefined && cluster_id !== cluster.cluster_id) {
     return refuse(
       `'${name}' belongs to cluster ${cluster_id}, not to ${cluster.cluster_id}; only a member with an empty ` +
@@ -185,6 +185,10 @@ export function nextJoinStep(
   }
   if (state === 'Parked' && reason !== 'NoData')
     return refuse(`'${name}' is parked (${reason}): ${newMember.message ?? ''}`);
+  if (format < cluster_format)
+    return refuse(
+      `'${name}' runs version ${version}, which lacks the cluster's data format ${cluster_format}: upgrade it`,
+    );
   const place = cluster.members.find((member) => member.incarnation === incarnation);
   if (place !== undefined) return stepInPlace(newMember, place, commit, options);
 
