@@ -13,7 +13,13 @@ export type ErrorTexts = {
   readonly hintFor: (error: Error & { readonly code?: unknown }) => string | null;
 };
 
-const EXPECTED_BY_ALL: ReadonlySet<string> = new Set(['UserError', 'QuorateError', 'SnapshotDamaged', 'NewerFormat']);
+const EXPECTED_BY_ALL: ReadonlySet<string> = new Set([
+  'UserError',
+  'QuorateError',
+  'SnapshotDamaged',
+  'NewerFormat',
+  'UnknownEntry',
+]);
 
 /**
  * @param program the prefix of the message
@@ -55,7 +61,7 @@ function apiCodeOf(error: unknown): string | undefined {
 }
 
 /** Errors that the user can fix get one line. Any other error is a bug and gets a stack trace. */
-function messageOf(error: unknown, { expected, hintFor }: ErrorTexts): string {
+export function messageOf(error: unknown, { expected, hintFor }: ErrorTexts): string {
   if (!(error instanceof Error)) return String(error);
   const hint = error.name === 'QuorateError' ? hintFor(error) : null;
   if ('syscall' in error) return systemErrorMessage(error as NodeJS.ErrnoException);
