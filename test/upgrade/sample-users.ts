@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { type Client, createClient } from '../../client/index.ts';
 
-const ROOT = { name: 'root', password: 'of the administrator' };
+export const ROOT = { name: 'root', password: 'of the administrator' };
 const READER = { name: 'reader', password: 'of somebody who may read' };
 const READABLE = 'public/';
 

@@ -4,11 +4,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createClient } from '../../client/index.ts';
-import { lastRelease } from '../../tools/release/releases.ts';
+import { INCREMENT_FORMAT } from '../../node/formats/data-formats.ts';
+import { lastRelease, releases } from '../../tools/release/releases.ts';
 import { Program, run, start } from '../cli/testing/program.ts';
 import { LocalCluster } from '../harness/local-cluster.ts';
 import { until } from '../harness/until.ts';
 import { programOf, releasedTree } from './released-tree.ts';
+import { assertHasKeys, writeData } from './sample-data.ts';
+import { administrator, assertHasUsers, enableUsers, ROOT } from './sample-users.ts';
 
 test(`a standby of ${lastRelease.version} is upgraded, and takes over from a source of that release`, async (t) => {
   const released = programOf(await releasedTree(lastRelease));
@@ -72,4 +75,29 @@ test(`switchovers and failbacks work between this tree and ${lastRelease.version
     await assert.rejects(primary.client().get('step'), { code: 'replaced' });
     [primary, standby] = [standby, primary];
   }
+});
+
+test('after an increment, a switchover still returns the keys, leases and users to an older release', async (t) => {
+  const release = releases.findLast(({ newestFormat }) => newestFormat < INCREMENT_FORMAT)!;
+  const released = programOf(await releasedTree(release));
+  const [source, standby] = await Promise.all([LocalCluster.form(1), LocalCluster.form(1, [], released)]);
+  t.after(() => Promise.all([source.remove(), standby.remove()]));
+  const kept = await writeData(source.client());
+  await source.client().increment('visits', 1, { ttlSeconds: 600 });
+  const { lease } = (await source.client().get('visits'))!;
+  await enableUsers(source.urls[0]!);
+
+  const logins = ['--source-user', '--user'].map((flag) => `${flag}=${ROOT.name}:${ROOT.password}`);
+  const switched = await run(['follow', source.urls[0]!, `--endpoints=${standby.urls[0]}`, '--switchover', ...logins]);
+  assert.equal(switched.code, 0, switched.stderr);
+  await standby.stop(standby.members[0]!);
+  standby.restart(standby.members[0]!, released);
+  await standby.settled();
+
+  const client = administrator(standby.urls);
+  await assertHasKeys(client, kept);
+  await assertHasUsers(standby.urls[0]!);
+  assert.equal((await client.get('visits'))?.value, '1');
+  assert.deepEqual((await client.lease(lease!, { keys: true })).keys, ['visits']);
+  await client.put('promoted', 'x');
 });
