@@ -9,7 +9,7 @@ const MIB = 1 << 20;
 const BUDGET_BYTES = 32 * MIB;
 const LIMIT = maxLeases(BUDGET_BYTES);
 const [MARKED, UNMARKED] = [markedLeaseId(Buffer.from('sessions/42'), 60, ''), 7n];
-const REFUSAL = { message: new RegExp(`limit of ${LIMIT} leases`) };
+const REFUSAL = { message: new RegExp(`^the cluster has reached the limit of ${LIMIT} leases: .* --memory-limit$`) };
 
 const admission = testAdmission();
 const usage = (leaseCount: number) => ({ leaseCount, memberCount: 3, budgetBytes: BUDGET_BYTES });

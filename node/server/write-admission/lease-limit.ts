@@ -6,7 +6,7 @@
  */
 import { isMarkedLease } from '../../../client/api/marked-leases.ts';
 import type { Client } from '../../admission/client.ts';
-import { overloaded } from '../../admission/limit-error.ts';
+import { LimitError } from '../../admission/limit-error.ts';
 import type { LeaseId } from '../../store/types.ts';
 
 /** The heap is at least four times the memory budget (admission-limits.ts), which takes one of these parts. */
@@ -60,8 +60,6 @@ export class LeaseLimit {
 }
 
 function limitReached(limit: number, remedy: string): Error {
-  return overloaded(
-    'leases',
-    `the cluster has reached the limit of ${limit} leases (${remedy}, or raise --memory-limit)`,
-  );
+  const message = `the cluster has reached the limit of ${limit} leases: ${remedy}, or raise --memory-limit`;
+  return new LimitError('overloaded', message, 'leases');
 }
