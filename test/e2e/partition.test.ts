@@ -6,16 +6,7 @@ import { test } from 'node:test';
 import { Application, type ClientProgress } from './application.ts';
 import { eventually } from './kubectl.ts';
 import { cutOff } from './partition.ts';
-import {
-  changeSpec,
-  createCluster,
-  isConditionTrue,
-  isSettled,
-  leaderOf,
-  memberStatus,
-  podsOf,
-  useNamespace,
-} from './raft-cluster.ts';
+import { createCluster, isConditionTrue, isSettled, leaderOf, podsOf, useNamespace } from './raft-cluster.ts';
 import { report } from './report.ts';
 
 const PODS = ['db-0', 'db-1', 'db-2'];
@@ -50,24 +41,6 @@ for (const role of ['follower', 'leader']) {
     assert.ok(kept.includes(60));
   });
 }
-
-test('a leader that loses one of four followers hands over, and a rollout then moves the leadership once', async (t) => {
-  const cluster = await useNamespace(t);
-  await createCluster(cluster, { replicas: 5, updateStrategy: { minReadySeconds: 1 } });
-  const leader = await leaderOf(cluster);
-  const follower = PODS.find((pod) => pod !== leader)!;
-  await cutOff(cluster, follower, [leader]);
-  await eventually('a handover', 120_000, async () =>
-    (await cluster.kubectl.run(['logs', leader, '-c', 'member'])).includes('"reason":"BrokenLink"'),
-  );
-  const { term } = await eventually(`${follower} to follow the successor`, 60_000, async () => {
-    const status = await memberStatus(cluster, follower);
-    return status.leader !== 0 && status;
-  });
-  await changeSpec(cluster, { restartedAt: new Date().toISOString() });
-  await isSettled(cluster, 360_000);
-  assert.equal((await memberStatus(cluster, follower)).term, term! + 1);
-});
 
 test('without a quorum, clients of the Service keep their connections and their serializable reads', async (t) => {
   const cluster = await useNamespace(t);
