@@ -183,7 +183,8 @@ class SocketNetwork implements TcpNetwork {
   }
 
   #roster(caller: MemberId): Roster {
-    if (this.#listed === null) return null;
+    // There are no links before the start completes or after the close begins, so every caller would seem removed.
+    if (this.#listed === null || this.#ticker === null) return null;
     let unknownPeers = 0;
     const incarnations = new Map<MemberId, string>();
     for (const [id, link] of this.#links) {

@@ -174,7 +174,7 @@ export type NetworkEvents = {
  * Why a handshake was refused.
  *
  * - `IncarnationMismatch` refers to the caller. If an unexpected member responds, the code is `MemberIdMismatch`.
- * - `NotReady`: the other side does not know its peers yet, or is connected to another copy of the caller.
+ * - `NotReady`: the other side is starting or stopping, or is connected to another copy of the caller.
  * - `UnknownMember`: the limit on connections from members that are not in the known membership was reached.
  *
  * For the other codes, the message names the two values that differ.

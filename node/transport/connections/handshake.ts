@@ -8,7 +8,7 @@ import { isReleaseTooOld, OLDEST_PEER_RELEASE } from '../../formats/peer-release
 import type { MemberId } from '../../raft/types.ts';
 import type { Expected, ForkHandler, Hello, RefusedHandshake } from '../types.ts';
 
-/** The members known to this member; null until it knows any. */
+/** The members known to this member; null until it knows any, and while it stops. */
 export type Roster = {
   /** The incarnation (the random ID of a data directory) of each listed member and each connected unknown peer. */
   readonly incarnations: ReadonlyMap<MemberId, string>;
@@ -82,7 +82,7 @@ function refuseIdentity(expected: Expected, responder: Hello): RefusedHandshake 
 }
 
 function refuseMember(own: Hello, roster: Roster, theirs: Hello): RefusedHandshake | null {
-  if (roster === null) return refusal('NotReady', `member ${own.memberId} does not know its peers yet; retry later`);
+  if (roster === null) return refusal('NotReady', `member ${own.memberId} is starting or stopping; retry later`);
   if (theirs.memberId === own.memberId) {
     return refusal(
       'MemberIdMismatch',

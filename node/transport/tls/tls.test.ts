@@ -4,14 +4,24 @@ import { once } from 'node:events';
 import { readFileSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { createServer as createHttpsServer, request } from 'node:https';
 import type { AddressInfo } from 'node:net';
-import { connect } from 'node:net';
+import { connect, createServer } from 'node:net';
 import { dirname, join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { connect as connectTls, type TLSSocket } from 'node:tls';
 import { until } from '../../../test/harness/until.ts';
 import { parseAddress } from '../address.ts';
+import type { TcpNetworkOptions } from '../options.ts';
 import { type Ca, issue, makeCa, makeTlsPaths, replaceFile } from '../testing/certificates.ts';
-import { call, callsFrom, ended, linkAll, startMember, startRelay, type TestMember } from '../testing/members.ts';
+import {
+  call,
+  callsFrom,
+  ended,
+  linkAll,
+  startMember,
+  startRelay,
+  type TestMember,
+  timing,
+} from '../testing/members.ts';
 import { readMaterial } from './pem-files.ts';
 import { ReloadingTls, type TlsFiles } from './tls.ts';
 
@@ -26,6 +36,30 @@ test('members with certificates from the same CA connect', async (t) => {
   await until(() => two.member.frames.length === 1);
   const [{ frame }] = two.member.frames as [TestMember['frames'][number]];
   assert.ok(frame.kind === 'ForwardedProposals' && data.equals(frame.proposals[0]!.data));
+});
+
+test('a member that stops during the TLS handshake does not report that the caller was removed', async (t) => {
+  const issuingCa = await makeCa('quorate test');
+  // On a slow machine, the stopping member's timer would end the handshake.
+  const clock = { ...timing.clock, after: () => ({ cancel: () => {} }) };
+  const stopping = await secureMember(t, 1, issuingCa, { options: { clock } });
+  const caller = await secureMember(t, 2, issuingCa);
+  const { network } = stopping.member;
+  const target = parseAddress(network.address());
+  network.setPeers([{ ...caller.member.peer(), address: '127.0.0.1:1' }], 2);
+  const relay = createServer((inbound) => {
+    const outbound = connect(target);
+    outbound.once('data', () => void network.close());
+    inbound.pipe(outbound).pipe(inbound);
+    void Promise.race([ended(inbound), ended(outbound)]).then(() => inbound.end());
+  });
+  await once(relay.listen(0, '127.0.0.1'), 'listening');
+  t.after(() => void relay.close());
+
+  const address = `127.0.0.1:${(relay.address() as AddressInfo).port}`;
+  caller.member.network.setPeers([{ ...stopping.member.peer(), address }], 2);
+  const { refusal } = await until('the refusal', () => caller.member.refused[0]);
+  assert.equal(refusal.code, 'NotReady');
 });
 
 test('an urgent connection uses TLS, like its stream', async (t) => {
@@ -377,7 +411,7 @@ async function secureMember(
   settings: {
     readonly certificate?: readonly string[];
     readonly allowedNames?: readonly string[];
-    readonly options?: { readonly handshakeTimeoutMs: number };
+    readonly options?: Partial<TcpNetworkOptions>;
   } = {},
 ): Promise<SecureMember> {
   const files = makeTlsPaths(t, settings.allowedNames ?? null);
