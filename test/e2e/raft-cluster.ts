@@ -199,11 +199,23 @@ async function describe(cluster: RaftClusterUnderTest): Promise<string> {
   const { kubectl, name } = cluster;
   const parts = await Promise.all([
     readCluster(cluster).then(whyNotAtRest, String),
+    describeUnreadyMembers(cluster).catch(String),
     kubectl.run(['get', 'pods,pvc,statefulsets,pdb', '-o', 'wide']).catch(String),
     kubectl.run(['get', 'raftcluster', name, '-o', 'yaml']).catch(String),
     kubectl.run(['get', 'events', '--sort-by=.lastTimestamp']).catch(String),
   ]);
   return parts.join('\n---\n');
+}
+
+/** The kubelet's events have only the probe's status code, and the logs disappear with the namespace. */
+async function describeUnreadyMembers(cluster: RaftClusterUnderTest): Promise<string> {
+  const unready = (await podsOf(cluster)).filter((pod) => !isConditionTrue(pod, 'Ready'));
+  const probe = "fetch('http://127.0.0.1:2381/readyz').then((response) => response.text()).then(console.log)";
+  const parts = unready.flatMap(({ metadata: { name } }) => [
+    runInMember(cluster, name, probe).then((checks) => `${name}: ${checks}`, String),
+    cluster.kubectl.run(['logs', name, '-c', 'member', '--tail=30']).catch(String),
+  ]);
+  return (await Promise.all(parts)).join('\n');
 }
 
 function whyNotAtRest(object: KubeJson): string {
