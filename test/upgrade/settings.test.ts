@@ -30,6 +30,9 @@ const VALUES = [
 
 const PATHS = ['data', 'data/here', '/var/lib/quorate', '/with a space/tls.crt'];
 
+/** The changelog has this change: without the setting, the member keeps a log for an archiver that asks for one. */
+const CHANGED_DEFAULT = { logArchiveBytes: null };
+
 test(`settings of ${lastRelease.version} are accepted with the same meaning`, async () => {
   const directory = pathToFileURL(join(await releasedTree(lastRelease), 'node/config/'));
   const { parseConfig: released } = (await import(new URL('parse-config.ts', directory).href)) as {
@@ -52,7 +55,7 @@ test(`settings of ${lastRelease.version} are accepted with the same meaning`, as
         const reported = JSON.stringify({ ...flags, ...env, file });
         assert.partialDeepStrictEqual(
           parseConfig(flags, env, () => file),
-          before,
+          flag === 'log-archive-size' ? before : { ...before, ...CHANGED_DEFAULT },
           reported,
         );
       }
