@@ -70,7 +70,7 @@ export class CallerIdentity {
       const unknown = this.unknownUserIn(state);
       if (unknown === null) throw unauthenticated(TOKEN_REQUIRED);
       this.#request.authFailure = { kind: 'Certificate', user: unknown };
-      throw new UnknownCertificateUser(unknown);
+      throw new UnknownCertificateUser();
     }
     this.#user = user;
     this.#tokenKey = state.tokenKey;
@@ -123,11 +123,8 @@ export class CallerIdentity {
 
 /** To the client, this looks like missing credentials, so that a client with a password logs in. */
 export class UnknownCertificateUser extends RequestError {
-  constructor(name: string) {
-    super(
-      'unauthenticated',
-      `authentication is enabled, but no user has the certificate's name '${name}': add that user, or send a token`,
-    );
+  constructor() {
+    super('unauthenticated', TOKEN_REQUIRED);
   }
 }
 
