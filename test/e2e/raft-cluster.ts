@@ -199,8 +199,8 @@ async function describe(cluster: RaftClusterUnderTest): Promise<string> {
   const { kubectl, name } = cluster;
   const parts = await Promise.all([
     readCluster(cluster).then(whyNotAtRest, String),
-    describeUnreadyMembers(cluster).catch(String),
     kubectl.run(['get', 'pods,pvc,statefulsets,pdb', '-o', 'wide']).catch(String),
+    describeUnreadyMembers(cluster).catch(String),
     kubectl.run(['get', 'raftcluster', name, '-o', 'yaml']).catch(String),
     kubectl.run(['get', 'events', '--sort-by=.lastTimestamp']).catch(String),
   ]);
