@@ -2,11 +2,9 @@
 
 /** Upgrades the operator from a release, and rolls back under writes. */
 import assert from 'node:assert/strict';
-import path from 'node:path';
-import { type TestContext, test } from 'node:test';
+import { test } from 'node:test';
 import { INCREMENT_FORMAT } from '../../node/formats/data-formats.ts';
-import { lastRelease, type Release, releases } from '../../tools/release/releases.ts';
-import { releasedTree } from '../upgrade/released-tree.ts';
+import { lastRelease, releases } from '../../tools/release/releases.ts';
 import { eventually, type KubeJson } from './kubectl.ts';
 import { helm, installOperator, operatorRelease } from './operator.ts';
 import {
@@ -23,7 +21,7 @@ import {
   untilCluster,
   useNamespace,
 } from './raft-cluster.ts';
-import { releasedImage } from './released-image.ts';
+import { installRelease } from './released-operator.ts';
 
 test('an upgrade and helm rollback lose no write, and restart no cluster that pins its image', async (t) => {
   const cluster = await useNamespace(t);
@@ -81,15 +79,6 @@ test('after an increment, an older spec.image and helm rollback are both refused
   assert.deepEqual(await claimUids(cluster), claims);
   for (const ordinal of [0, 1, 2]) assert.equal(await increment(cluster, `db-${ordinal}`), ordinal + 2);
 });
-
-/** Replaces the operator until the test ends. @returns the release's image */
-async function installRelease(t: TestContext, cluster: RaftClusterUnderTest, release: Release): Promise<string> {
-  const { image, context } = cluster.environment;
-  const released = await releasedImage(release);
-  t.after(() => installOperator(context, image));
-  await installOperator(context, released, [], path.join(await releasedTree(release), 'charts/quorate'));
-  return released;
-}
 
 async function increment(cluster: RaftClusterUnderTest, pod: string): Promise<number> {
   const program = `fetch('http://127.0.0.1:2379/v1/increment', { method: 'POST', body: '{"key":"visits"}' })

@@ -6,13 +6,11 @@
  * manages it.
  */
 import assert from 'node:assert/strict';
-import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { type Client, createClient } from '../../client/index.ts';
 import { tlsFetch } from '../../client/tls.ts';
 import type { RaftClusterSpecInput } from '../../operator/api/types.ts';
 import { lastRelease } from '../../tools/release/releases.ts';
-import { releasedTree } from '../upgrade/released-tree.ts';
 import { assertHasData, writeData } from '../upgrade/sample-data.ts';
 import { assertHasUsers, enableUsers } from '../upgrade/sample-users.ts';
 import { eventually, type Kubectl } from './kubectl.ts';
@@ -28,7 +26,7 @@ import {
   startTraffic,
   useNamespace,
 } from './raft-cluster.ts';
-import { releasedImage } from './released-image.ts';
+import { installRelease } from './released-operator.ts';
 import { reportGap } from './report.ts';
 
 /** A spec that uses many fields. The new operator must understand the objects created from it. */
@@ -53,9 +51,7 @@ const detailed: RaftClusterSpecInput = {
 test(`chart, operator and members of ${lastRelease.version} are upgraded under load`, async (t) => {
   const first = await useNamespace(t);
   const { image, context } = first.environment;
-  const released = await releasedImage(lastRelease);
-  t.after(() => installOperator(context, image));
-  await installOperator(context, released, [], path.join(await releasedTree(lastRelease), 'charts/quorate'));
+  const released = await installRelease(t, first, lastRelease);
 
   const withUsers = { ...first, name: 'with-users' };
   const pinned = { ...first, name: 'pinned' };
